@@ -11,10 +11,10 @@ import type { Dataset } from '../data/records/dataset.js';
 import { type Channel, decodeFrame, encodeFrame } from '../node/host/channels.js';
 import { nodeClock, Timers } from '../node/host/clock.js';
 import { readRecords } from '../node/service/data-source.js';
-import { decodeBarrierStatus, encodeBarrierStatus, StartBarrier } from '../node/service/start-barrier.js';
 import type { NodeSetup } from '../node/service/types.js';
 import type { LinkOptions, PeerTransport } from '../node/transport/types.js';
 import { Bank } from '../protocol/bank.js';
+import { decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from '../protocol/barrier/status.js';
 import type { ChainState } from '../protocol/config/chain.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { type Evidence, evidenceName } from '../protocol/evidence/evidence.js';
@@ -63,7 +63,7 @@ const POLL_MS = 25;
 export class AttackRun {
   readonly #manifest: Manifest;
   readonly #links: PeerTransport;
-  readonly #barrier: StartBarrier;
+  readonly #barrier: StatusBoard;
   readonly #observer: ChainObserver;
   readonly #equivocations: EquivocationChecker;
   readonly #decode: ReturnType<typeof createMessageReader>;
@@ -73,7 +73,8 @@ export class AttackRun {
   readonly #proven = new Map<string, string>();
   #node: BankNode | null = null;
   /** The epoch whose records have been read. `startedAt` is set once the start barrier has opened. */
-  #round: { readonly epoch: number; readonly dataset: Dataset; startedAt?: number } | null = null;
+  #round: { readonly epoch: number; readonly dataset: Dataset; run: number; startedAt?: number } | null =
+    null;
   /** The start of the first epoch, which is time zero for the strategies' triggers. */
   #firstStartedAt: number | undefined;
   /** The epoch from which history is being requested, and the time of the next request. */
@@ -92,7 +93,8 @@ export class AttackRun {
     const { bank, listen, peers } = setup.config;
     const ids = manifest.banks.map(({ id }) => id);
     this.#manifest = manifest;
-    this.#barrier = new StartBarrier(manifest);
+    this.#barrier = new StatusBoard(manifest);
+    this.#barrier.present = [...manifest.banks.keys()];
     this.#decode = createMessageReader(manifest.size);
     this.#observer = new ChainObserver(manifest, setup.suite, chain, (seal) => this.#onSealed(seal));
     this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
@@ -165,14 +167,25 @@ export class AttackRun {
       this.#broadcast('epochs', this.#observer.historyRequest);
       return;
     }
-    if (!this.#round && barrier.isWanted(epoch)) await this.#prepare(chain);
+    const [named = 0] = barrier.namedRuns(epoch);
+    if (!this.#round && named > 0) await this.#prepare(chain, named);
     const round = this.#round;
-    const status = { epoch, stage: round ? 'go' : 'idle', due: 0, served: 0, consent: null } as const;
+    // A strategy keeps the run in which it started. If the others move on, it counts as a silent bank.
+    if (round && round.startedAt === undefined) round.run = named || round.run;
+    const run = round?.run ?? 0;
+    const status = {
+      epoch,
+      wish: run,
+      stage: round ? 'go' : 'waiting',
+      run,
+      served: 0,
+      consent: null,
+    } as const;
     barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
-    if (this.#announced !== `${epoch} ${status.stage}`)
-      this.#broadcast('start-barrier', encodeBarrierStatus(status));
-    this.#announced = `${epoch} ${status.stage}`;
-    if (!round || round.startedAt !== undefined || !barrier.mayBegin(epoch)) return;
+    if (this.#announced !== `${epoch} ${run}`) this.#broadcast('start-barrier', encodeBarrierStatus(status));
+    this.#announced = `${epoch} ${run}`;
+    const going = barrier.support(epoch, (each) => each.stage === 'go' && each.run === run);
+    if (!round || round.startedAt !== undefined || going <= 2 * this.#manifest.faults) return;
     round.startedAt = performance.now();
     this.#firstStartedAt ??= round.startedAt;
     this.#step((node) => node.startEpoch(epoch, round.dataset));
@@ -182,7 +195,7 @@ export class AttackRun {
    * Reads the records and lets the adversary falsify them. If the simulated bank has not reached this epoch,
    * it is replaced, and the strategy starts afresh.
    */
-  async #prepare(chain: ChainState): Promise<void> {
+  async #prepare(chain: ChainState, run: number): Promise<void> {
     const { config, suite, proving } = this.setup;
     const { adversary, accomplices, seed } = this.plan;
     const manifest = this.#manifest;
@@ -198,7 +211,7 @@ export class AttackRun {
       sharedRandom: fork(`accomplices/${epoch}`),
     };
     const dataset = adversary.records?.(honest, context) ?? honest;
-    this.#round = { epoch, dataset };
+    this.#round = { epoch, dataset, run };
     if (this.#node?.bank.next.epoch === epoch) return;
     // The prover that `openProver` returns can also prove synchronously.
     const prover = proving.prover as DryRunProver | undefined;

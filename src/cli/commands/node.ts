@@ -8,7 +8,7 @@ import { type ConfigProblem, formatProblem, parseHostPort, storeFolder } from '.
 import { inspectNode } from '../../node/service/inspect.js';
 import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
 import { ledgerOf } from '../../node/service/result-writer.js';
-import { Schedule } from '../../node/service/schedule.js';
+import { cronSchedule } from '../../node/service/schedule.js';
 import { NodeService, type ServiceOptions } from '../../node/service/service.js';
 import { nodeFileSystem } from '../../node/storage/file-system.js';
 import { FileLock } from '../../node/storage/lock.js';
@@ -69,7 +69,7 @@ async function checkNode(flags: NodeFlags): Promise<void> {
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
   const consortiumId = toHex(setup.consortium.manifest.consortiumId);
-  const next: string | null = new Date(new Schedule(epochs, Date.now()).next).toJSON();
+  const next: string | null = new Date(cronSchedule(epochs, Date.now()).next).toJSON();
   const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next epoch scheduled for ${next}` : 'no schedule'}`;
   printLines(flags, { valid: true, mistakes, bank, consortiumId, next }, [line]);
 }

@@ -31,7 +31,7 @@ import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
-import { MAX_RECONFIGURATION_BYTES, openForwarding } from './reconfiguration.js';
+import { openForwarding } from './reconfiguration.js';
 import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
@@ -101,11 +101,10 @@ export async function openConnectedBank(
           const { channel, message } = decodeFrame(bytes);
           const collector = collectors.find(({ topic }) => topic.channel === channel);
           if (collector) collector.receive(from, message);
-          else if (channel === 'start-barrier') session.onBarrierStatus(from, message);
+          else if (channel === 'start-barrier') session.step({ type: 'message', from, bytes: message });
           // The bank itself handles the remaining channels, or refuses them.
           else if (channel !== 'succession') receive(from, bytes);
-          else if (message.length <= MAX_RECONFIGURATION_BYTES) session.forwarded.set(from, message);
-          else session.onOutput({ type: 'refused', from, code: 'RECONFIGURATION_TOO_LONG' });
+          else session.step({ type: 'forwarded', from, bytes: message });
         }),
       send(to, bytes) {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
@@ -215,6 +214,7 @@ export async function openConnectedBank(
           session.consortium,
           await setup.keyring.secretsOf(previous),
           config,
+          (from) => session.mayForwardTo(from),
         );
     } catch (error) {
       dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));
@@ -231,9 +231,7 @@ export async function openConnectedBank(
       oprf: node.oprf,
       stopForwarding,
       linked,
-      announce(bytes) {
-        for (const to of linked()) transport.send(to, encodeFrame('start-barrier', bytes));
-      },
+      announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
       status: async () => (node instanceof Node ? node : node.status()),
       reconcile: (dataset, options) =>
         node.reconcile(dataset, { ...options, overrideSets: overrides.offers() }),
@@ -336,13 +334,13 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
   const peer = event.bank;
   if (event.type === 'up') {
     log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
-    session.announceAgain();
+    session.step({ type: 'resend' });
   } else if (event.type === 'down') {
     log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
     monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
   } else {
     const { reason: code, address, count } = event;
-    if (code === 'queue-full') session.announceAgain();
+    if (code === 'queue-full') session.step({ type: 'resend' });
     monitor.linkRefused(code, count);
     if (code === 'second-copy' || code === 'own-second-copy') {
       log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });

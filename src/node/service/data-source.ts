@@ -17,13 +17,15 @@ export interface EpochRecords {
   readonly skipped: number;
   /** Returns whether the export is unchanged and not too old. Always true for a source that is not a file. */
   readonly isCurrent: () => boolean;
+  /** The time after which the export is too old, in Unix milliseconds, or null if it has no age limit. */
+  readonly expiresAt: number | null;
 }
 
 /** The circumstances in which an export is read. */
 interface ReadContext {
   readonly epochs?: { readonly timezone: string } | undefined;
   /**
-   * The epoch's scheduled time in Unix milliseconds, or 0 for none. `data.asOf` counts back from this time,
+   * The run's scheduled or requested time in Unix milliseconds, or 0 for none. `data.asOf` counts back from this time,
    * so a bank that reads late selects the same day as the others.
    */
   readonly due?: number;
@@ -57,8 +59,9 @@ export async function readRecords(
   if (isUrl(from) && data.maxAgeSeconds) inputError(file, 'a database has no age: leave "maxAgeSeconds" out');
   const modifiedAt = () => (isUrl(from) ? undefined : statSync(from, { throwIfNoEntry: false })?.mtimeMs);
   const before = modifiedAt();
-  const isOld = (): boolean =>
-    before !== undefined && Date.now() - before > 1000 * (data.maxAgeSeconds ?? Number.POSITIVE_INFINITY);
+  const { maxAgeSeconds } = data;
+  const expiresAt = before !== undefined && maxAgeSeconds ? Math.floor(before) + 1000 * maxAgeSeconds : null;
+  const isOld = (): boolean => expiresAt !== null && Date.now() > expiresAt;
   if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
   const files = tableFiles([file], [bank], { file, schema, dialects: {} });
   const selected = applySelection(files, schema, { asOf, where: data.where });
@@ -72,5 +75,5 @@ export async function readRecords(
   expectProvable(manifest, dataset);
   const isCurrent = (): boolean =>
     before === undefined || (existsSync(from) && modifiedAt() === before && !isOld());
-  return { dataset, isCurrent, notices: notices.map(({ text }) => text), skipped: badRows.length };
+  return { dataset, isCurrent, expiresAt, notices: notices.map(({ text }) => text), skipped: badRows.length };
 }

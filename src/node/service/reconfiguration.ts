@@ -1,15 +1,15 @@
 /**
  * Takes a node from one manifest to the next. Operators consent by placing the successor manifest in the
- * `successors` folder. The nodes exchange consents and signatures in their start barrier statuses, write the
- * signed reconfiguration to that folder, and forward it to banks that missed it. The handshake is our own
- * construction.
+ * `successors` folder. The handshake in `src/protocol/barrier/` then collects the signatures. This file reads,
+ * verifies and writes the files of that folder, and forwards a reconfiguration to banks that missed it.
  */
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
 import { type ChainState, genesisChain, parentOf } from '../../protocol/config/chain.js';
 import { Manifest } from '../../protocol/config/manifest.js';
 import {
@@ -18,12 +18,11 @@ import {
   decodeReconfiguration,
   encodeReconfiguration,
   expectCompatibleSuccessor,
-  reconfigurationStatement,
+  type Reconfiguration,
 } from '../../protocol/reconfiguration/reconfiguration.js';
 import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { isCertified } from '../../replication/linear/checkpoints.js';
 import { votersOf } from '../../replication/linear/context.js';
@@ -35,7 +34,6 @@ import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { PeerTransport } from '../transport/types.js';
-import type { ReconfigurationConsent, StartBarrier } from './start-barrier.js';
 
 /**
  * The `format` of a reconfiguration file. This string and the word "succession" in the file's name and
@@ -193,73 +191,25 @@ export function nextConfiguration(
 }
 
 /**
- * One bank's part in a reconfiguration. The bank signs only once a quorum consents; until then its operator
- * can withdraw the manifest.
+ * Writes the reconfiguration that a handshake has yielded to `folder`.
+ * @returns false if the bank lacks the last seal because it caught up from a checkpoint. It then gets the file
+ * from the others.
+ * @throws the bank's errors, or `OUTPUT_FAILED`
  */
-export class ReconfigurationRound {
-  #signature: Uint8Array | null = null;
-  #done = false;
-  readonly #signed = new Map<number, Uint8Array>();
-  readonly #checked = new WeakSet<ReconfigurationConsent>();
-
-  constructor(
-    private readonly current: Manifest,
-    readonly successor: Manifest,
-    readonly epoch: number,
-    private readonly suite: Suite,
-  ) {}
-
-  get consent(): ReconfigurationConsent {
-    return { successor: this.successor.consortiumId, signature: this.#signature, done: this.#done };
-  }
-
-  /** Returns the banks that consent to the same manifest from the same epoch, with their consents. */
-  matchingConsents({ statuses }: StartBarrier): [number, ReconfigurationConsent][] {
-    return [...statuses].flatMap(([bank, { epoch, consent }]): [number, ReconfigurationConsent][] =>
-      epoch === this.epoch && consent && equalBytes(consent.successor, this.successor.consortiumId)
-        ? [[bank, consent]]
-        : [],
-    );
-  }
-
-  /**
-   * Signs, collects signatures and writes the reconfiguration, as far as the other banks' statuses allow.
-   * @throws the bank's errors, or `OUTPUT_FAILED`
-   */
-  async advance(
-    barrier: StartBarrier,
-    node: Pick<RemoteSignerNode, 'signReconfiguration' | 'history'>,
-    folder: string,
-  ): Promise<void> {
-    const { current, successor, epoch, suite } = this;
-    const consents = this.matchingConsents(barrier);
-    if (consents.length >= current.quorum)
-      this.#signature ??= (await node.signReconfiguration(successor, epoch)).signature;
-    const digest = statementDigest(current.consortiumId, reconfigurationStatement(epoch, successor));
-    for (const [bank, consent] of consents) {
-      if (!consent.signature || this.#signed.has(bank) || this.#checked.has(consent)) continue;
-      this.#checked.add(consent);
-      if (suite.identity.verify(current.banks[bank]!.identity, digest, consent.signature))
-        this.#signed.set(bank, consent.signature);
-    }
-    if (this.#done || this.#signed.size < current.quorum) return;
-    const signatures = [...this.#signed].map(([bank, signature]) => ({ bank, signature }));
-    const reconfiguration = assembleReconfiguration(current, successor, epoch, signatures, suite);
-    const [last] = (await node.history(epoch - 1)) ?? [];
-    // A bank that caught up from a checkpoint lacks the last seal, and gets the file from the others.
-    if (!last) return;
-    const seal = sealDocument(current, decode(sealedEpochCodec(current.size), last).seal);
-    writeReconfiguration(folder, epoch, toHex(encodeReconfiguration(reconfiguration)), seal);
-    this.#done = true;
-  }
+export async function storeAssembled(
+  current: Manifest,
+  { successor, epoch, signatures }: Omit<Reconfiguration, 'predecessor'>,
+  node: Pick<RemoteSignerNode, 'history'>,
+  folder: string,
+  suite: Suite,
+): Promise<boolean> {
+  const reconfiguration = assembleReconfiguration(current, successor, epoch, signatures, suite);
+  const [last] = (await node.history(epoch - 1)) ?? [];
+  if (!last) return false;
+  const seal = sealDocument(current, decode(sealedEpochCodec(current.size), last).seal);
+  writeReconfiguration(folder, epoch, toHex(encodeReconfiguration(reconfiguration)), seal);
+  return true;
 }
-
-/**
- * The size limit of a reconfiguration that is forwarded to other banks. A larger one must be copied by hand.
- */
-export const MAX_RECONFIGURATION_BYTES = 1 << 22;
-/** The shortest interval at which one peer is sent the reconfiguration. */
-const FORWARD_INTERVAL_MS = 4000;
 
 /**
  * Verifies a reconfiguration that a peer forwarded, and stores it in `folder`.
@@ -295,24 +245,23 @@ export function storeForwarded(
 
 /**
  * Forwards the reconfiguration to banks that missed it: accepts links under the previous manifest, and
- * answers any message on them with the reconfiguration. These links dial nobody and decode nothing.
+ * answers a message on them with the reconfiguration if `mayAnswer` allows it. These links dial nobody and
+ * decode nothing.
  */
 export async function openForwarding(
   links: PeerTransport,
   consortium: ConsortiumConfiguration,
   identity: BankSecrets,
   { bank, successors }: { readonly bank: string; readonly successors: string },
+  mayAnswer: (from: number) => boolean,
 ): Promise<PeerTransport> {
   const message = encodeFrame(
     'succession',
     readInput(reconfigurationFile(successors, consortium.chain.epoch), MAX_RECONFIGURATION_BYTES),
   );
   const old = links.beside({ manifest: consortium.previous!.manifest, bank, identity, peers: {} });
-  const quietUntil = new Map<number, number>();
   await old.start((from) => {
-    if (performance.now() < (quietUntil.get(from) ?? 0)) return;
-    quietUntil.set(from, performance.now() + FORWARD_INTERVAL_MS);
-    old.send(from, message);
+    if (mayAnswer(from)) old.send(from, message);
   });
   return old;
 }

@@ -1,7 +1,9 @@
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { scheduledTimeOf } from '../../protocol/barrier/time.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
+import { runOf } from '../../protocol/signing/run.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';
@@ -16,15 +18,20 @@ import { type ConsortiumConfiguration, latestConfiguration } from './reconfigura
 
 /** The details in `epoch.json` about an epoch that this node began. */
 export interface EpochInfo {
-  /** The scheduled time of the epoch, in ISO 8601. */
-  readonly scheduled: string | null;
-  readonly records: number;
+  /** The number of records that this node read for the sealed run. */
+  readonly records?: number;
   /** The number of skipped rows. This and the notices are unknown after a restart during the epoch. */
   readonly skipped?: number;
   readonly notices?: readonly string[];
   readonly durationMs?: number;
   /** The OPRF servers that did not reply. The name of this member is part of the on-disk format. */
   readonly tags?: { readonly silent: readonly string[] };
+}
+
+/** Returns a run with its scheduled time in ISO 8601, which is null for a requested run. */
+export function runFields(run: number): { run: number; scheduled: string | null } {
+  const time = scheduledTimeOf(run);
+  return { run, scheduled: time > 0 ? new Date(time).toJSON() : null };
 }
 
 /**
@@ -38,7 +45,7 @@ export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
 export interface NodeProgress {
   /** The first epoch whose results have not been written. */
   published: number;
-  /** The scheduled time of the last scheduled epoch that this bank began, in Unix milliseconds. */
+  /** The run of the last sealed epoch, in Unix milliseconds. */
   served: number;
   /** The time after which scheduled times still call for an epoch, in Unix milliseconds. */
   since: number;
@@ -101,7 +108,7 @@ export class ResultWriter {
       statSync(each, { throwIfNoEntry: false })?.isDirectory(),
     ))
       for (const name of readdirSync(folder))
-        if (/^(\d+(\.\w+\.json)?|records|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
+        if (/^(\d+(\.\w+\.json)?|records|barrier|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
   }
 
@@ -124,7 +131,11 @@ export class ResultWriter {
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
         for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
-        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...info }));
+        const run = runFields(runOf(sealed.seal.header));
+        files.set(
+          'epoch.json',
+          jsonText({ version: 1, epoch, bank, state, written: new Date(), ...run, ...info }),
+        );
         replaceDirectory(folder, files);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');

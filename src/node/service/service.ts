@@ -7,16 +7,16 @@
  * and carries out reconfigurations. All of this is driven by one loop of ticks.
  */
 
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Schedule } from '../../protocol/barrier/time.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectProver } from '../host/proof-runner.js';
-import { lingerMs } from '../host/wait.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
@@ -31,14 +31,12 @@ import {
   type ConsortiumConfiguration,
   latestConfiguration,
   proposedConfiguration,
-  ReconfigurationRound,
   readManifestFile,
-  storeForwarded,
 } from './reconfiguration.js';
 import { startingConfiguration } from './replication.js';
 import { ResultWriter } from './result-writer.js';
-import { nextAttemptAt, Schedule } from './schedule.js';
-import { Session } from './session.js';
+import { cronSchedule, nextAttemptAt } from './schedule.js';
+import { Session, TICK_MS } from './session.js';
 import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
 /** The options for one run of a node, which are not part of `node.json`. */
@@ -51,8 +49,6 @@ export interface ServiceOptions {
   readonly log?: LogState;
 }
 
-/** The interval between ticks when nothing wakes the service. */
-const TICK_MS = 200;
 /** The shortest pause between ticks, however many messages a peer sends. */
 const PAUSE_MS = 5;
 /** The delay before a failed session is reopened. It doubles up to {@link LAST_RETRY_MS}. */
@@ -84,9 +80,7 @@ export class NodeService {
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
-  #forwardAt = 0;
   #stopAt: number | null = null;
-  #leaveAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
   readonly #retryAt = new Map<string, number>();
   #clockOffset = Date.now() - performance.now();
@@ -103,7 +97,7 @@ export class NodeService {
     this.#consortium = startingConfiguration(setup);
     this.#logState = options.log;
     this.#results = new ResultWriter(setup.config);
-    this.#schedule = new Schedule(setup.config.epochs, this.#results.progress.since);
+    this.#schedule = cronSchedule(setup.config.epochs, this.#results.progress.since);
     this.monitor = new Monitor(setup.config.bank, () => this.#status());
     log.onAlert = (level, sentence) => this.monitor.notice(level, sentence);
   }
@@ -116,7 +110,7 @@ export class NodeService {
     if (!this.#config.data) return { refused: 'this node has no data, so it takes part in no epoch' };
     if (this.#stopAt !== null || !this.#session || !this.#isResumed)
       return { refused: 'the node is starting or stopping' };
-    this.#requested = Math.max(this.#session.epoch, this.#session.barrier.epoch);
+    this.#requested = Math.max(this.#session.epoch, this.#session.barrier.board.epoch);
     this.log.write('info', 'epoch requested', { epoch: this.#requested });
     this.#wake();
     return { epoch: this.#requested };
@@ -193,9 +187,8 @@ export class NodeService {
         this.#wake();
       },
     };
-    const session = new Session(consortium, dependencies);
+    const session = new Session(consortium, dependencies, this.setup.suite);
     this.#session = session;
-    this.#leaveAt = null;
     const connected = await openConnectedBank(this.setup, session, dependencies, this.#logState);
     this.#bank = connected;
     this.#logState = undefined;
@@ -232,10 +225,11 @@ export class NodeService {
     );
     // With `once`, a bank that began its epoch only after the others had sealed it keeps running for the
     // epoch that they now request.
-    const isOnceDone = once && session.last && !(session.last.wasLate && session.barrier.isWanted(epoch));
+    const isOnceDone =
+      once && session.last && !(session.last.wasLate && session.barrier.board.wishedRun(epoch) > 0);
     if (this.#stopAt === null && isWritten && (isOnceDone || epoch > until)) this.stop();
     const isSuccessorChecked = await this.#attempt('successor not taken', () =>
-      this.#advanceReconfiguration(session, connected),
+      this.#checkSuccessor(session, connected),
     );
     await session.tick(
       connected,
@@ -248,13 +242,9 @@ export class NodeService {
     for (const collector of connected.collectors) await collector.tick(session.epoch);
     const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));
     if (this.#stopAt !== null)
-      return (
-        performance.now() >= this.#stopAt ||
-        !(isCollecting || session.isBound || session.isNeededBy(connected.linked()))
-      );
-    if (session.barrier.statuses.size === session.consortium.manifest.size) await connected.stopForwarding();
-    this.#checkForwarded(session);
-    if (!this.#isLingering(session, connected) && !isCollecting)
+      return performance.now() >= this.#stopAt || !(isCollecting || session.isNeeded);
+    // This is the only place where a running node leaves its manifest.
+    if (session.mayLeave && !isCollecting)
       await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration(connected));
     return this.#consortium !== session.consortium;
   }
@@ -269,32 +259,22 @@ export class NodeService {
   }
 
   /**
-   * Starts or advances a reconfiguration if the operator has placed a manifest for this epoch. First checks
-   * that the node could run under it.
+   * Tells the session whether the operator has placed a manifest for this epoch. First checks that the node
+   * could run under it.
    */
-  async #advanceReconfiguration(session: Session, connected: ConnectedBank): Promise<void> {
-    const { epoch, consortium } = session;
+  async #checkSuccessor(session: Session, connected: ConnectedBank): Promise<void> {
+    const { epoch, consortium, proposal } = session;
     if (!consortium.manifest.hasTable)
       return connected.replication?.reconfiguration?.propose((file, first) =>
         this.#readSuccessor(file, first),
       );
     const file = join(this.#config.successors, `${epoch}.manifest.json`);
-    if (epoch === consortium.chain.epoch || !existsSync(file)) {
-      if (!session.reconfiguration?.consent.signature) session.reconfiguration = null;
-    } else if (session.isBound) this.log.alert('error', 'successor passed over', { epoch });
-    else if (!session.reconfiguration) {
-      const manifest = await this.#readSuccessor(file, epoch);
-      if (epoch !== session.epoch) return;
-      session.reconfiguration = new ReconfigurationRound(
-        consortium.manifest,
-        manifest,
-        epoch,
-        this.setup.suite,
-      );
-      this.monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
-      this.log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
-    }
-    await session.reconfiguration?.advance(session.barrier, connected, this.#config.successors);
+    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
+    // The consent to a manifest ends when its file is removed or replaced.
+    if (proposal) session.propose(null);
+    if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
+    session.propose({ epoch, manifest: await this.#readSuccessor(file, epoch), modifiedAt });
   }
 
   /** Reads the manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
@@ -325,48 +305,6 @@ export class NodeService {
       (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
     }
     return { ...this.#config, peers, data };
-  }
-
-  /**
-   * Returns whether the links under the old manifest must stay open after a reconfiguration. They stay open
-   * until Δ after all banks have the reconfiguration, and at most for `lingerMs`.
-   */
-  #isLingering(
-    { reconfiguration, barrier, consortium: { manifest } }: Session,
-    connected: ConnectedBank,
-  ): boolean {
-    if (!reconfiguration?.consent.done) return false;
-    // A node that holds its own keys forwards the reconfiguration to absent banks later, so it need not wait
-    // for them.
-    const awaited = this.#config.keys.signer ? [...manifest.banks.keys()] : connected.linked();
-    const isKnown = awaited.every((bank) =>
-      reconfiguration.matchingConsents(barrier).some(([each, { done }]) => each === bank && done),
-    );
-    const at = performance.now() + (isKnown ? manifest.parameters.delta : lingerMs(manifest));
-    this.#leaveAt = Math.min(this.#leaveAt ?? at, at);
-    return performance.now() < this.#leaveAt;
-  }
-
-  /**
-   * Verifies one forwarded reconfiguration, taking the peers in turn. This is rate-limited, because the
-   * sender controls how many BLS pairings the verification takes.
-   */
-  #checkForwarded({ forwarded, consortium }: Session): void {
-    const [first] = forwarded;
-    const start = performance.now();
-    if (!first || start < this.#forwardAt) return;
-    const [from, bytes] = first;
-    forwarded.delete(from);
-    try {
-      storeForwarded(consortium, bytes, this.#config.successors, this.setup.suite);
-      this.#leaveAt = 0;
-    } catch (error) {
-      this.log.alert('warn', 'reconfiguration refused', {
-        peer: consortium.manifest.banks[from]!.id,
-        code: errorFields(error).code,
-      });
-    }
-    this.#forwardAt = nextAttemptAt(start);
   }
 
   async #switchConfiguration({ replication }: ConnectedBank): Promise<void> {

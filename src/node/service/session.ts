@@ -1,11 +1,19 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/barrier/effects.js';
+import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
+import type { Instant } from '../../protocol/barrier/time.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/evidence.js';
+import { reconfigurationStatement } from '../../protocol/reconfiguration/reconfiguration.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import { runOf } from '../../protocol/signing/run.js';
+import { statementDigest } from '../../protocol/signing/statement.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { asInput } from '../../system/errors.js';
@@ -15,123 +23,146 @@ import { lingerMs } from '../host/wait.js';
 import { describeWait, OprfStatusTracker } from '../operator/oprf-status.js';
 import { readRecords } from './data-source.js';
 import { errorFields } from './logger.js';
-import type { ConsortiumConfiguration, ReconfigurationRound } from './reconfiguration.js';
-import { type EpochInfo, resultState } from './result-writer.js';
-import { nextAttemptAt } from './schedule.js';
-import {
-  type BarrierStage,
-  type BarrierStatus,
-  decodeBarrierStatus,
-  encodeBarrierStatus,
-  StartBarrier,
-  StragglerTimeout,
-} from './start-barrier.js';
+import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from './reconfiguration.js';
+import { type EpochInfo, resultState, runFields } from './result-writer.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
-/** This bank's progress towards entering one epoch. */
-interface EpochEntry {
-  stage: BarrierStage;
-  /** The scheduled time of the epoch in Unix milliseconds, or 0 for none. */
-  due: number;
-  dataset?: Dataset;
-  isCurrent?: () => boolean;
-  info?: EpochInfo;
-  /** The wait for the remaining banks, which starts when a quorum is ready. */
-  timeout?: StragglerTimeout;
-  /** The time at which the bank began the epoch, on the monotonic clock. */
-  beganAt?: number;
-  /** Whether other banks had already sealed the epoch when this one began it. */
-  wasLate?: boolean;
-  unreadable?: { readonly code: string; readonly retryAt: number };
+/** The interval between ticks when nothing wakes the service. */
+export const TICK_MS = 200;
+
+/** The errors of `reconcile` that say only that the epoch goes on in another way. */
+const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];
+
+/** The records of one run. */
+interface RunRecords {
+  readonly epoch: number;
+  readonly run: number;
+  readonly dataset: Dataset;
+  /** The details of the read. They are unknown after a restart. */
+  readonly info?: EpochInfo;
 }
 
-const isoTimeOrNull = (due: number): string | null => (due > 0 ? new Date(due).toJSON() : null);
+/** A successor manifest that the operator has placed, and under which this node could run. */
+interface Proposal {
+  readonly epoch: number;
+  readonly manifest: Manifest;
+  /** The modification time of its file. */
+  readonly modifiedAt: number;
+}
+
+const now = (): Instant => ({ elapsed: performance.now(), wall: Date.now() });
 
 /**
- * The interval at which an unchanged start barrier status is resent. A status is also resent whenever a link
- * reports a possible loss, so this is a last resort.
+ * Hosts the start barrier under one manifest, for as long as the bank's store and links are open. The barrier
+ * takes all decisions; the session reads and writes the files, calls the bank, and reports to the operator.
  */
-const REPEAT_MS = 60_000;
-/**
- * The delay before the first resend after a link comes up. It exceeds the four seconds for which a bank that
- * forwards a reconfiguration ignores a peer.
- */
-const FIRST_REPEAT_MS = 5000;
-
-/** Takes a node from epoch to epoch under one manifest, for as long as its store and links are open. */
 export class Session {
   readonly barrier: StartBarrier;
   /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
-  /** The first epoch not known to be sealed. */
-  epoch: number;
-  /** The reconfiguration that is pending for this epoch. The epoch does not begin while there is one. */
-  reconfiguration: ReconfigurationRound | null = null;
-  /** The last reconfiguration that each peer forwarded, not yet verified. */
-  readonly forwarded = new Map<number, Uint8Array>();
+  proposal: Proposal | null = null;
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
-  last: { readonly wasLate: boolean; readonly isComplete: boolean; readonly at: number } | null = null;
-  #entry: EpochEntry = { stage: 'idle', due: 0 };
+  last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
+  /** The records that were last read. */
+  #read: (RunRecords & { readonly isCurrent: () => boolean }) | null = null;
+  /** The records in the file `records`. */
+  #stored: RunRecords | null;
+  /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
+  #begun: { run: number; info: EpochInfo; wasLate: boolean; at: number } | null = null;
+  /** The code of the error with which the last read failed. */
+  #unreadable: string | null = null;
   #abstains = false;
   #statusEpoch = -1;
-  #announced: Uint8Array = new Uint8Array(0);
-  #repeatAt = 0;
-  #catchUpAt = 0;
 
+  /** @throws `INPUT_UNREADABLE` if a file in the state folder is damaged */
   constructor(
     readonly consortium: ConsortiumConfiguration,
     private readonly dependencies: SessionDependencies,
+    private readonly suite: Suite,
   ) {
     const { manifest, chain } = consortium;
-    this.epoch = chain.epoch;
+    const { config, schedule, results } = dependencies;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
-    this.barrier = new StartBarrier(
-      manifest,
-      dependencies.config.epochs.follow.map((bank) => manifest.indexOf(bank)),
-    );
+    this.#stored = this.#load('records', (contents) => decode(this.#recordsCodec, contents));
+    const create = (saved?: Uint8Array) =>
+      new StartBarrier({
+        thresholds: manifest,
+        self: manifest.indexOf(config.bank),
+        firstEpoch: chain.epoch,
+        delta: manifest.parameters.delta,
+        provingTime: manifest.proofs?.provingTime ?? 0,
+        gatherMs: config.epochs.gatherMs,
+        oprfWaitMs: config.epochs.oprfWaitMs,
+        lingerMs: lingerMs(manifest),
+        pollMs: TICK_MS,
+        follow: config.epochs.follow.map((bank) => manifest.indexOf(bank)),
+        schedule,
+        served: results.progress.served,
+        canForward: !config.keys.signer,
+        verify: (bank, epoch, consortiumId, signature) => {
+          const statement = reconfigurationStatement(epoch, { consortiumId });
+          const digest = statementDigest(manifest.consortiumId, statement);
+          return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+        },
+        saved,
+        stored: this.#stored ? { epoch: this.#stored.epoch, run: this.#stored.run } : undefined,
+      });
+    this.barrier = this.#load('barrier', create) ?? create();
   }
 
-  /**
-   * Whether this bank is bound to the epoch: it has announced `go` at the start barrier, so others may rely
-   * on it.
-   */
-  get isBound(): boolean {
-    return this.#entry.stage === 'go';
+  /** The first epoch not known to be sealed. */
+  get epoch(): number {
+    return this.barrier.epoch;
+  }
+
+  /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
+  get isNeeded(): boolean {
+    return this.barrier.isNeeded(now());
+  }
+
+  /** Whether the handshake allows the node to close its links under this manifest. */
+  get mayLeave(): boolean {
+    return this.barrier.mayLeave(now());
   }
 
   /** The reason why this bank could not take part in an epoch now, or null. */
   get notReadyReason(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
-    if (this.#entry.unreadable) return `its records cannot be read (${this.#entry.unreadable.code})`;
+    if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
-    return this.barrier.epoch > this.epoch + 1 ? 'it is catching up' : null;
+    return this.barrier.isCatchingUp ? 'it is catching up' : null;
   }
 
-  /** Returns whether one of these banks may still need this one to finish the last sealed epoch. */
-  isNeededBy(banks: readonly number[]): boolean {
-    if (!this.last || performance.now() > this.last.at + lingerMs(this.consortium.manifest)) return false;
-    return banks.some((bank) => (this.barrier.statuses.get(bank)?.epoch ?? 0) < this.epoch);
-  }
-
-  /** Resends the status at the next tick, because a link has come up or has dropped messages. */
-  announceAgain(): void {
-    this.#repeatAt = 0;
+  /** Passes an event to the barrier, which acts on it at the next tick. */
+  step(input: Exclude<BarrierInput, BarrierTick>): void {
+    for (const output of this.barrier.step(input, now()).output) this.#report(output);
     this.dependencies.wake();
   }
 
-  onBarrierStatus(from: number, bytes: Uint8Array): void {
-    const status = decodeBarrierStatus(bytes);
-    if (status) this.barrier.statuses.set(from, status);
-    else this.onOutput({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
-    this.dependencies.wake();
+  /** Returns whether a bank that writes under the previous manifest is to be sent the reconfiguration now. */
+  mayForwardTo(from: number): boolean {
+    return this.barrier.step({ type: 'left-behind', from }, now()).output.length > 0;
+  }
+
+  /** Gives the operator's consent to a successor manifest or, with null, withdraws it. */
+  propose(proposal: Proposal | null): void {
+    const { log, monitor } = this.dependencies;
+    const { epoch = this.epoch, manifest } = proposal ?? {};
+    this.proposal = proposal;
+    this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null });
+    const { consent } = this.barrier.status;
+    if (!manifest || !consent || !equalBytes(consent.successor, manifest.consortiumId)) return;
+    monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
+    log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
   }
 
   onOutput(event: Output): void {
     const { log, monitor } = this.dependencies;
     monitor.output(event);
     if (event.type === 'sealed') this.#onSealed(event);
+    else if (event.type === 'agreed') this.step({ type: 'agreed', epoch: event.epoch });
     else if (event.type === 'skipped') {
       const { since } = event;
       const next = event.chain.epoch;
@@ -140,7 +171,7 @@ export class Session {
         'warn',
         `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`,
       );
-      this.#advanceTo(next);
+      this.#advanceTo(next, 0);
     } else if (event.type === 'view')
       log.write(event.view > 0 ? 'info' : 'debug', 'view', { epoch: event.epoch, view: event.view });
     else if (event.type === 'refused')
@@ -158,118 +189,119 @@ export class Session {
     }
   }
 
-  /**
-   * Recovers after a restart: queues the seals whose results were not written, and reloads the records of an
-   * epoch for which the bank had announced `go`.
-   */
+  /** Recovers after a restart: queues the seals whose results were not written, and moves to the bank's epoch. */
   async resume(connected: ConnectedBank): Promise<void> {
     const { manifest, chain } = this.consortium;
     const { results, config } = this.dependencies;
     const { next } = await connected.status();
-    this.epoch = Math.max(this.epoch, next.epoch);
+    let run = 0;
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
       const page = (await connected.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
         results.add({ manifest, bank: config.bank, sealed }, null);
+        run = runOf(sealed.seal.header);
       }
       epoch += Math.max(1, page.length);
     }
-    if (!existsSync(this.#recordsFile)) return;
-    const bytes = readFileSync(this.#recordsFile);
-    // Records stored under another manifest may have another schema.
-    if (!equalBytes(bytes.subarray(0, 32), manifest.consortiumId)) return;
-    const { epoch, due, dataset } = asInput(this.#recordsFile, () => decode(this.#recordsCodec, bytes));
-    if (epoch === this.epoch)
-      this.#entry = {
-        stage: 'go',
-        due,
-        dataset,
-        info: { scheduled: isoTimeOrNull(due), records: dataset.size },
-      };
+    this.#advanceTo(next.epoch, run);
   }
 
   /**
-   * Catches up if the bank is behind, advances the start barrier, and begins the epoch when the barrier
-   * opens.
-   * @param mayEnter whether the bank may move towards an epoch for which it has not yet announced `go`
+   * Lets the barrier take its decisions, and carries them out.
+   * @param mayEnter whether the bank may move towards a run for which it has not yet announced `go`
    * @throws the errors of the store, the signer and the file system
    */
   async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
     const { epoch, barrier } = this;
-    const entry = this.#entry;
     if (this.#statusEpoch < epoch) {
       this.#statusEpoch = epoch;
       ({ abstains: this.#abstains, evidence: this.evidence } = await connected.status());
     }
     if (connected.oprf) await this.oprf!.poll(connected.oprf);
-    const { faults, parameters } = this.consortium.manifest;
-    if (barrier.epoch <= epoch) this.#catchUpAt = performance.now() + parameters.delta;
-    else if (performance.now() >= this.#catchUpAt) {
-      // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.
-      this.#catchUpAt = performance.now() + 4 * parameters.delta * (faults + 1);
-      await connected.catchUp();
+    const facts = this.#facts(connected, mayEnter && epoch === this.epoch);
+    const { persist, send, output } = barrier.step(facts, now());
+    if (output.some(({ type }) => type === 'store')) {
+      this.#save('records', encode(this.#recordsCodec, this.#read!));
+      this.#stored = this.#read;
     }
-    const isCurrent = (): boolean => epoch === this.epoch && barrier.epoch <= epoch + 1;
-    if (entry.stage !== 'go') {
-      if (mayEnter && isCurrent() && !this.reconfiguration) await this.#advanceBarrier(connected, entry);
-      else if (epoch === this.epoch) this.#entry = { stage: 'idle', due: 0 };
-    }
-    this.#announce(connected);
-    if (isCurrent() && entry.stage === 'go' && entry.beganAt === undefined && barrier.mayBegin(epoch))
-      this.#begin(connected, entry);
+    for (const entry of persist) this.#save('barrier', entry);
+    for (const { to, bytes } of send) connected.announce(to, bytes);
+    this.#reportProgress();
+    for (const each of output)
+      if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
+    if (connected.oprf && facts.mayEnter && !barrier.isWanted && !barrier.status.consent)
+      await this.oprf!.prefetch(connected.oprf, epoch, () => this.#readRecords(epoch, barrier.status.wish));
   }
 
-  async #advanceBarrier(connected: ConnectedBank, entry: EpochEntry): Promise<void> {
-    const { epoch, barrier } = this;
-    const { schedule, results, config, monitor, log } = this.dependencies;
-    const { consortiumId, parameters, banks } = this.consortium.manifest;
-    schedule.due(Date.now(), barrier.served);
-    const own = schedule.due(Date.now(), results.progress.served);
-    // A quorum may take days to form. Until then the records are reread whenever a later scheduled time
-    // arrives or the export is stale. A scheduled time does not interrupt OPRF evaluation, because an
-    // evaluation that outlasts the schedule's period would then never finish.
-    const isLater = own > entry.due && !this.oprf?.isEvaluating;
-    const isStale = !entry.timeout && (isLater || !entry.isCurrent?.());
-    if (entry.stage === 'idle' || entry.stage === 'requested' || isStale) {
-      entry.stage =
-        own > 0 || this.dependencies.isRequested(epoch) || barrier.isRequestedByFollowed(epoch)
-          ? 'requested'
-          : 'idle';
-      entry.due = own;
-      this.#announce(connected);
-      if (entry.stage === 'requested') monitor.phase(epoch, 'asked');
-      if (connected.oprf && !barrier.isWanted(epoch))
-        await this.oprf!.prefetch(connected.oprf, epoch, () => this.#readRecords(epoch, own));
-      if (!barrier.isWanted(epoch) || !(await this.#loadRecords(entry)) || epoch !== this.epoch) return;
-      monitor.phase(epoch, 'gathering');
+  #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
+    const { barrier, epoch, oprf } = this;
+    const linked = connected.linked();
+    const records = barrier.hasRecords ? this.#read : null;
+    let evaluation: BarrierTick['evaluation'] = 'ready';
+    if (records && connected.oprf && !oprf!.ensureOutputs(connected.oprf, records.dataset))
+      evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
+    const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
+    return {
+      type: 'tick',
+      linked,
+      mayEnter,
+      isRequested: this.dependencies.isRequested(epoch),
+      isExportChanged: records !== null && !records.isCurrent(),
+      evaluation,
+      allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((bank) => linked.includes(bank))) ?? 0,
+    };
+  }
+
+  async #perform(output: BarrierOutput, connected: ConnectedBank): Promise<void> {
+    switch (output.type) {
+      case 'read':
+        return this.#readFor(output);
+      case 'begin':
+        return this.#begin(output, connected);
+      case 'withdraw':
+        return this.dependencies.log.alert('warn', 'records withdrawn', {
+          epoch: output.epoch,
+          ...runFields(output.run),
+        });
+      case 'catch-up':
+        return connected.catchUp();
+      case 'sign':
+      case 'assemble':
+        return this.#reconfigure(output, connected);
+      case 'check-forwarded':
+        return this.#checkForwarded(output);
+      case 'stop-forwarding':
+        return connected.stopForwarding();
+      default:
+        return this.#report(output);
     }
-    if (!connected.oprf || this.oprf!.ensureOutputs(connected.oprf, entry.dataset!)) entry.stage = 'ready';
-    else entry.stage = this.oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
-    if (entry.stage === 'ready') entry.due = Math.max(own, entry.due, barrier.due(epoch));
-    this.#announce(connected);
-    if (entry.stage !== 'ready') return;
-    const { gatherMs = 2 * parameters.delta, oprfWaitMs } = config.epochs;
-    if (barrier.hasQuorum(epoch))
-      entry.timeout ??= new StragglerTimeout(performance.now(), gatherMs, oprfWaitMs);
-    const allowedMs = this.oprf?.allowedWaitMs(barrier.evaluating(epoch, connected.linked())) ?? 0;
-    if (!barrier.isWaitOver(epoch) && !entry.timeout?.isOver(performance.now(), allowedMs)) {
-      const ready = barrier.reached(epoch, 'ready');
-      const short = barrier.outOfBudget(epoch).map((bank) => this.#name(bank));
-      log.throttled('info', 'waiting', {
-        epoch,
-        for: banks.filter((_, bank) => !ready.includes(bank)).map(({ id }) => id),
-        ...(short.length > 0 && { outOfOprfBudget: short }),
-      });
-      return;
+  }
+
+  /** Handles the outputs that need no bank. */
+  #report(output: BarrierOutput): void {
+    const { log, results } = this.dependencies;
+    if (output.type === 'refused') this.onOutput(output);
+    else if (output.type === 'passed-over')
+      log.alert('error', 'successor passed over', { epoch: output.epoch });
+    else if (output.type === 'served') {
+      results.progress.served = output.run;
+      results.progress.since = output.since ?? results.progress.since;
     }
-    // A bank commits to its records only once in an epoch, so after a crash it needs these very records, even
-    // if the export has changed.
-    replaceFile(
-      this.#recordsFile,
-      encode(this.#recordsCodec, { consortiumId, epoch, due: entry.due, dataset: entry.dataset! }),
-    );
-    entry.stage = 'go';
+  }
+
+  #reportProgress(): void {
+    const { barrier } = this;
+    const { monitor, log } = this.dependencies;
+    const { epoch, wish, stage } = barrier.status;
+    if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
+    if (stage !== 'ready') return;
+    const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');
+    log.throttled('info', 'waiting', {
+      epoch,
+      for: barrier.awaited().map((bank) => this.#name(bank)),
+      ...(short.length > 0 && { outOfOprfBudget: short.map((bank) => this.#name(bank)) }),
+    });
   }
 
   #readRecords(epoch: number, due: number) {
@@ -282,29 +314,24 @@ export class Session {
     );
   }
 
-  async #loadRecords(entry: EpochEntry): Promise<boolean> {
-    const { epoch } = this;
-    const start = performance.now();
-    if (start < (entry.unreadable?.retryAt ?? 0)) return false;
+  async #readFor({ epoch, run }: { readonly epoch: number; readonly run: number }): Promise<void> {
+    const { log } = this.dependencies;
     try {
-      const due = Math.max(entry.due, this.barrier.due(epoch));
-      const { dataset, isCurrent, notices, skipped } = await this.#readRecords(epoch, due);
-      if (!this.#keepsOprfOutputs(entry.dataset, dataset)) entry.dataset = dataset;
-      entry.isCurrent = isCurrent;
-      entry.info = { scheduled: null, records: dataset.size, notices, skipped };
-      delete entry.unreadable;
-      if (skipped > 0) this.dependencies.log.alert('warn', 'rows left out', { epoch, rows: skipped });
-      return true;
+      const { isCurrent, expiresAt, notices, skipped, ...read } = await this.#readRecords(epoch, run);
+      if (epoch !== this.epoch) return;
+      const before = this.#read?.dataset;
+      const dataset = this.#keepsOprfOutputs(before, read.dataset) ? before! : read.dataset;
+      this.#read = { epoch, run, dataset, isCurrent, info: { records: dataset.size, notices, skipped } };
+      this.#unreadable = null;
+      if (skipped > 0) log.alert('warn', 'rows left out', { epoch, rows: skipped });
+      this.step({ type: 'records', expiresAt });
     } catch (error) {
+      if (epoch !== this.epoch) return;
       const { code } = errorFields(error);
-      entry.unreadable = { code, retryAt: nextAttemptAt(start) };
+      this.#unreadable = code;
       // The reader's message is not logged, because it may quote a cell.
-      this.dependencies.log.alert('error', 'records unreadable', {
-        epoch,
-        code,
-        reason: '`concordat node check` says why',
-      });
-      return false;
+      log.alert('error', 'records unreadable', { epoch, code, reason: '`concordat node check` says why' });
+      this.step({ type: 'unreadable' });
     }
   }
 
@@ -317,104 +344,121 @@ export class Session {
     return now.rows.every((row, i) => equalBytes(now.store.bytes(row), before.store.bytes(before.rows[i]!)));
   }
 
-  #begin(connected: ConnectedBank, entry: EpochEntry): void {
-    const { epoch, barrier } = this;
-    const { results, schedule, log } = this.dependencies;
-    const due = barrier.due(epoch);
-    entry.beganAt = performance.now();
-    entry.wasLate = barrier.epoch > epoch;
-    entry.info = { ...entry.info!, scheduled: isoTimeOrNull(due) ?? entry.info!.scheduled };
-    if (!entry.wasLate) {
-      schedule.clearDue();
-      results.progress.since = Date.now();
-      if (due > 0) results.progress.served = due;
-    }
-    log.write('info', 'epoch begun', {
-      epoch,
-      records: entry.info.records,
-      scheduled: entry.info.scheduled,
-    });
+  #begin({ epoch, run, isLate }: Extract<BarrierOutput, { type: 'begin' }>, connected: ConnectedBank): void {
+    const { log, fail } = this.dependencies;
+    const { dataset, info = { records: dataset.size } } = this.#stored!;
+    this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? performance.now() };
+    log.write('info', 'epoch begun', { epoch, records: dataset.size, ...runFields(run) });
     // The seal arrives as an output, even if a remote signer began the epoch for an earlier process.
-    connected.reconcile(entry.dataset!, { epoch }).catch((error) => {
+    connected.reconcile(dataset, { epoch, run }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
+      else if (!OVERTAKEN.includes(errorFields(error).code)) fail(error);
+    });
+  }
+
+  /** Signs or stores a reconfiguration. A failure is only logged, because the barrier repeats the task. */
+  async #reconfigure(
+    task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>,
+    connected: ConnectedBank,
+  ): Promise<void> {
+    const { config, log } = this.dependencies;
+    const { epoch } = task;
+    const successor = this.proposal?.manifest;
+    let signature: Uint8Array | null = null;
+    try {
+      // A bank whose file was removed after it signed gets the reconfiguration from the others.
+      if (!successor || !equalBytes(successor.consortiumId, task.successor)) return;
+      if (task.type === 'sign') ({ signature } = await connected.signReconfiguration(successor, epoch));
       else if (
-        !['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'].includes(
-          errorFields(error).code,
+        await storeAssembled(
+          this.consortium.manifest,
+          { ...task, successor },
+          connected,
+          config.successors,
+          this.suite,
         )
       )
-        this.dependencies.fail(error);
-    });
+        this.step({ type: 'assembled', epoch });
+    } catch (error) {
+      log.alert('error', 'successor not taken', errorFields(error));
+    } finally {
+      if (task.type === 'sign') this.step({ type: 'signed', epoch, signature });
+    }
+  }
+
+  #checkForwarded({ from, bytes }: { readonly from: number; readonly bytes: Uint8Array }): void {
+    const { config, log } = this.dependencies;
+    try {
+      storeForwarded(this.consortium, bytes, config.successors, this.suite);
+      this.step({ type: 'forwarded-checked', isValid: true });
+    } catch (error) {
+      log.alert('warn', 'reconfiguration refused', { peer: this.#name(from), code: errorFields(error).code });
+      this.step({ type: 'forwarded-checked', isValid: false });
+    }
   }
 
   #onSealed(sealed: SealedOutput): void {
     const { epoch, seal } = sealed;
     const { results, config, log } = this.dependencies;
-    const { beganAt, info, wasLate = false }: Partial<EpochEntry> = epoch === this.epoch ? this.#entry : {};
-    const at = performance.now();
-    const ownInfo =
-      beganAt === undefined
-        ? null
-        : { ...info!, durationMs: Math.round(at - beganAt), ...this.oprf?.takeEpochInfo() };
+    const run = runOf(seal.header);
+    const begun = epoch === this.epoch ? this.#begun : null;
+    const ownInfo = begun && {
+      // An earlier run is sealed if its value may have been decided before the bank moved on.
+      ...(begun.run === run && begun.info),
+      durationMs: Math.round(performance.now() - begun.at),
+      ...this.oprf?.takeEpochInfo(),
+    };
     const state = resultState(sealed);
     results.add({ manifest: this.consortium.manifest, bank: config.bank, sealed }, ownInfo);
-    const inputs = sealed.inputs.map((bank) => this.#name(bank));
     log.write('info', 'epoch sealed', {
       epoch,
+      ...runFields(run),
       state,
       root: toHex(seal.root),
-      inputs,
+      inputs: sealed.inputs.map((bank) => this.#name(bank)),
       durationMs: ownInfo?.durationMs,
     });
     if (state === 'differs') log.alert('error', 'result differs from the seal', { epoch });
-    if (ownInfo) this.last = { wasLate, isComplete: state === 'complete', at };
-    this.#advanceTo(epoch + 1);
+    if (begun) this.last = { wasLate: begun.wasLate, isComplete: state === 'complete' };
+    this.#advanceTo(epoch + 1, run);
   }
 
-  #advanceTo(next: number): void {
+  #advanceTo(next: number, run: number): void {
     if (next > this.epoch) {
-      if (this.reconfiguration)
-        this.dependencies.log.alert('error', 'successor passed over', { epoch: this.epoch });
-      this.epoch = next;
       this.oprf?.onEpochSealed();
-      this.#entry = { stage: 'idle', due: 0 };
-      this.reconfiguration = null;
+      if (this.#stored && this.#stored.epoch < next) this.#stored = null;
+      this.#read = null;
+      this.#begun = null;
+      this.#unreadable = null;
     }
-    this.dependencies.wake();
-  }
-
-  #announce(connected: ConnectedBank): void {
-    const { stage, due } = this.#entry;
-    const { results, config } = this.dependencies;
-    const status: BarrierStatus = {
-      epoch: this.epoch,
-      stage,
-      due,
-      served: results.progress.served,
-      consent: this.reconfiguration?.consent ?? null,
-    };
-    const bytes = encodeBarrierStatus(status);
-    if (equalBytes(bytes, this.#announced) && performance.now() < this.#repeatAt) return;
-    this.barrier.statuses.set(this.consortium.manifest.indexOf(config.bank), status);
-    this.#announced = bytes;
-    this.#repeatAt = performance.now() + (this.#repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
-    connected.announce(bytes);
+    this.step({ type: 'sealed', next, run });
   }
 
   #name(bank: number): string {
     return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
   }
 
-  /** The file that holds the records of the epoch for which the bank has announced `go`. */
-  get #recordsFile(): string {
-    return join(this.dependencies.config.directory, 'records');
+  /** Durably replaces a file in the state folder. It starts with the id of the manifest. */
+  #save(name: 'records' | 'barrier', contents: Uint8Array): void {
+    const file = join(this.dependencies.config.directory, name);
+    replaceFile(file, joinBytes([this.consortium.manifest.consortiumId, contents]));
+  }
+
+  /** Decodes a file that `#save` wrote. Returns null if it is missing, or was written under another manifest. */
+  #load<T>(name: 'records' | 'barrier', read: (contents: Uint8Array) => T): T | null {
+    const file = join(this.dependencies.config.directory, name);
+    if (!existsSync(file)) return null;
+    const { consortiumId } = this.consortium.manifest;
+    const bytes = readFileSync(file);
+    if (!equalBytes(bytes.subarray(0, consortiumId.length), consortiumId)) return null;
+    return asInput(file, () => read(bytes.subarray(consortiumId.length)));
   }
 
   get #recordsCodec() {
-    return struct<{ consortiumId: Uint8Array; epoch: number; due: number; dataset: Dataset }>({
-      consortiumId: fixed(32, 'consortium'),
+    return struct<Omit<RunRecords, 'info'>>({
       epoch: u53,
-      due: u53,
+      run: u53,
       dataset: datasetCodec(this.consortium.manifest.schema),
     });
   }

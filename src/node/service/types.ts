@@ -1,3 +1,4 @@
+import type { Schedule } from '../../protocol/barrier/time.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
 import type { NodeOptions } from '../host/node-options.js';
@@ -10,7 +11,6 @@ import type { LogReconfiguration } from './log-reconfiguration.js';
 import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import type { ResultWriter } from './result-writer.js';
-import type { Schedule } from './schedule.js';
 import type { SealSignatureCollector } from './signature-collector.js';
 
 /** The validated inputs with which a node starts. */
@@ -40,10 +40,8 @@ export interface ConnectedBank
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */
   linked(): number[];
-  /**
-   * Sends a start barrier status to the linked banks only, because a queued status would be stale on arrival.
-   */
-  announce(bytes: Uint8Array): void;
+  /** Sends a start barrier status to a bank. */
+  announce(to: number, status: Uint8Array): void;
 }
 
 /** The parts of the service that a session uses. They outlive the session. */

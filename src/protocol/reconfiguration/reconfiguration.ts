@@ -71,7 +71,10 @@ export interface Reconfiguration {
  * signs a second only after a seal that rules out the first. Two different statements for one epoch are
  * evidence of equivocation.
  */
-export function reconfigurationStatement(epoch: number, successor: Manifest): Statement {
+export function reconfigurationStatement(
+  epoch: number,
+  successor: Pick<Manifest, 'consortiumId'>,
+): Statement {
   // The type string is hashed into the signature, so it is part of the format.
   return { type: 'succession', epoch, slot: null, body: successor.consortiumId };
 }

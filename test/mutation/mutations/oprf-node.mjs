@@ -287,7 +287,7 @@ export const oprfNode = [
     guarantee: 'one Byzantine bank stops all epochs',
     edits: [
       {
-        file: 'node/service/start-barrier.ts',
+        file: 'protocol/barrier/time.ts',
         find: 'Math.min(allowedMs, this.oprfWaitMs)',
         replace: 'allowedMs',
       },
@@ -302,7 +302,7 @@ export const oprfNode = [
     guarantee: 'one Byzantine bank delays every epoch by a quarter of an hour',
     edits: [
       {
-        file: 'node/service/start-barrier.ts',
+        file: 'protocol/barrier/time.ts',
         find: 'Math.min(allowedMs, this.oprfWaitMs)',
         replace: '(allowedMs && this.oprfWaitMs)',
       },

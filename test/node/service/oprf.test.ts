@@ -14,8 +14,10 @@ import { writeShare } from '../../../src/node/oprf/share-file.js';
 import type { NodeOprf } from '../../../src/node/oprf/types.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { Session } from '../../../src/node/service/session.js';
-import { StartBarrier, StragglerTimeout } from '../../../src/node/service/start-barrier.js';
 import type { ConnectedBank, SessionDependencies } from '../../../src/node/service/types.js';
+import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
+import { type BarrierStage, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -26,6 +28,10 @@ import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { concordat } from '../../cli/built.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
+
+/** Counts the banks that a barrier sees in one of these stages of the first epoch. */
+const countAt = ({ board }: StartBarrier, ...stages: BarrierStage[]): number =>
+  board.banksWith(0, ({ stage }) => stages.includes(stage)).length;
 
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
 const found = (before?: Consortium, newKey = false, allowance = 2) =>
@@ -88,10 +94,11 @@ describe('nodes under the private profile', () => {
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
     // All banks keep evaluating until each has seen that. Bank a continues until the others, a quorum with no gather
     // time, have decided whether to wait.
-    const barriers = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
+    const barriers = vi.spyOn(StartBarrier.prototype, 'step').mock.contexts as StartBarrier[];
     const waits = vi.spyOn(StragglerTimeout.prototype, 'isOver').mock;
     const known = until(
-      () => new Set(barriers.filter((barrier) => barrier.reached(0, 'evaluating').length === 4)).size === 4,
+      () =>
+        new Set(barriers.filter((barrier) => countAt(barrier, 'evaluating', 'ready', 'go') === 4)).size === 4,
     );
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
@@ -172,11 +179,11 @@ describe('nodes under the private profile', () => {
     const monitorOf = (bank: string) => world.nodes.get(bank)!.service.monitor;
 
     it('all on one day say what they wait for, and seal after the renewal', async () => {
-      const stages = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
+      const stages = vi.spyOn(StartBarrier.prototype, 'step').mock.contexts as StartBarrier[];
       const nextDay = await startWithShort(BANKS);
       const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
       world.request(BANKS);
-      await until(() => stages.some((barrier) => barrier.outOfBudget(0).length === 4));
+      await until(() => stages.some((barrier) => countAt(barrier, 'out-of-budget') === 4));
       expect(world.lines.find(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
         lacking: 2,
         renewsAt: midnight,
@@ -315,14 +322,26 @@ describe('entering an epoch under the private profile', () => {
     const at = { now: 0, due: 1, granted: 5000, countsLost: false };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
     const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
-    const session = new Session({ manifest, chain: genesisChain(manifest), earlierEpochs: [] }, {
-      config: { bank: 'a', data, directory: world.path, results: world.path, epochs: { follow: [] } },
-      log: { write() {}, throttled() {}, alert() {} },
-      monitor: { phase() {}, output() {}, notice() {} },
-      results: { progress: { served: 0 } },
-      schedule: { due: () => at.due },
-      wake() {},
-    } as unknown as SessionDependencies);
+    const session = new Session(
+      { manifest, chain: genesisChain(manifest), earlierEpochs: [] },
+      {
+        config: {
+          bank: 'a',
+          keys: {},
+          data,
+          directory: world.path,
+          results: world.path,
+          epochs: { follow: [] },
+        },
+        log: { write() {}, throttled() {}, alert() {} },
+        monitor: { phase() {}, output() {}, notice() {} },
+        results: { progress: { served: 0 } },
+        schedule: { due: () => at.due },
+        isRequested: () => false,
+        wake() {},
+      } as unknown as SessionDependencies,
+      suite,
+    );
     const evaluate = vi.fn(async () => ({ end: 'done' }));
     const status = async () => ({
       ...at,
@@ -336,16 +355,12 @@ describe('entering an epoch under the private profile', () => {
     };
     const stageAt = async (now: number) => {
       at.now = now;
-      for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries())
-        session.barrier.statuses.set(i + 1, {
-          epoch: session.epoch,
-          stage,
-          due: 0,
-          served: 0,
-          consent: null,
-        });
-      for (let turn = 0; turn < 2; turn++) await session.tick(connected as unknown as ConnectedBank, true);
-      return session.barrier.statuses.get(0)!.stage;
+      for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries()) {
+        const status = { epoch: session.epoch, wish: at.due, stage, run: at.due, served: 0, consent: null };
+        session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status) });
+      }
+      for (let turn = 0; turn < 3; turn++) await session.tick(connected as unknown as ConnectedBank, true);
+      return session.barrier.status.stage;
     };
     return { at, session, evaluate, stageAt };
   }
@@ -384,7 +399,7 @@ describe('entering an epoch under the private profile', () => {
     );
     /** Changes the records without any sign, as a database does. */
     const change = (value: string) => utimesSync(world.write('data.csv', `k,v\n1,${value}\n`), 1, 1);
-    const later = async () => [await stageAt(at.due++), evaluate.mock.calls.length];
+    const later = async () => [await stageAt(++at.due), evaluate.mock.calls.length];
     change('x');
     await later();
     change('y');

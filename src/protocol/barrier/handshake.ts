@@ -1,0 +1,156 @@
+/**
+ * The reconfiguration handshake, by which banks replace their manifest at the start of an epoch. It is our own
+ * construction. Consents and signatures travel in the statuses of the start barrier. A bank signs only once a
+ * quorum consents, because a signature keeps it out of the epoch. Banks that missed the handshake are sent its
+ * result.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Outbox } from '../wire/effects.js';
+import type { BarrierOptions, BarrierOutput, SignedConsent } from './effects.js';
+import type { ReconfigurationConsent, StatusBoard } from './status.js';
+import { retryTime } from './time.js';
+
+/** The interval at which a task that the host could not carry out is repeated. */
+const RETRY_MS = 1000;
+/** The size limit of a reconfiguration that is forwarded. A larger one must be copied by hand. */
+export const MAX_RECONFIGURATION_BYTES = 1 << 22;
+/** The shortest interval at which one peer is sent the reconfiguration. */
+export const FORWARD_INTERVAL_MS = 4000;
+
+/** One bank's part in the handshake for one epoch and one successor. Times are on the monotonic clock. */
+export class ReconfigurationHandshake {
+  private isSigning = false;
+  private isDone = false;
+  /** The valid signatures, by bank. */
+  private readonly signatures = new Map<number, Uint8Array>();
+  /** The last invalid signature of each bank, so that it is verified only once. */
+  private readonly invalid = new Map<number, Uint8Array>();
+  private retryAt = 0;
+  private leaveAt = Number.POSITIVE_INFINITY;
+
+  /** @param signature this bank's signature, if it signed before a restart */
+  constructor(
+    private readonly options: BarrierOptions,
+    private readonly epoch: number,
+    readonly successor: Uint8Array,
+    private signature: Uint8Array | null = null,
+  ) {}
+
+  get consent(): ReconfigurationConsent {
+    return { successor: this.successor, signature: this.signature, done: this.isDone };
+  }
+
+  get signed(): SignedConsent | null {
+    return this.signature && { successor: this.successor, signature: this.signature };
+  }
+
+  /** Whether the consent is final. A signature may be part of a reconfiguration that another bank holds. */
+  get isFinal(): boolean {
+    return this.isSigning || this.signature !== null;
+  }
+
+  onSigned(signature: Uint8Array | null, now: number): void {
+    this.isSigning = false;
+    this.signature ??= signature;
+    this.retryAt = signature ? 0 : now + RETRY_MS;
+  }
+
+  onAssembled(): void {
+    this.isDone = true;
+  }
+
+  /**
+   * Returns whether the links under the old manifest must stay open, because other banks may still need this
+   * one's signature. They stay open until Δ after all banks have the reconfiguration, and at most `lingerMs`.
+   */
+  isLingering(now: number): boolean {
+    return this.isDone && now < this.leaveAt;
+  }
+
+  /** Signs, collects signatures and has the reconfiguration stored, as far as the statuses allow. */
+  advance(board: StatusBoard, outbox: Outbox<BarrierOutput>, now: number): void {
+    const { epoch, successor, options } = this;
+    const { size, quorum } = options.thresholds;
+    const consents = this.#matchingConsents(board);
+    for (const [bank, { signature }] of consents) if (signature) this.#collect(bank, signature);
+    if (this.isDone) {
+      // A bank that can forward the reconfiguration to absent banks later need not wait for them.
+      const awaited = options.canForward ? board.present : Array.from({ length: size }, (_, bank) => bank);
+      const isKnown = awaited.every((bank) => consents.get(bank)?.done);
+      this.leaveAt = Math.min(this.leaveAt, now + (isKnown ? options.delta : options.lingerMs));
+      return;
+    }
+    if (now < this.retryAt) return;
+    const consenting = board.present.filter((bank) => consents.has(bank));
+    if (!this.isFinal && consenting.length >= quorum) {
+      this.isSigning = true;
+      outbox.output({ type: 'sign', epoch, successor });
+    }
+    if (this.signatures.size >= quorum) {
+      this.retryAt = now + RETRY_MS;
+      const signatures = [...this.signatures].map(([bank, signature]) => ({ bank, signature }));
+      outbox.output({ type: 'assemble', epoch, successor, signatures });
+    }
+  }
+
+  /** Returns the consents to the same manifest from the same epoch, by bank. */
+  #matchingConsents({ statuses }: StatusBoard): Map<number, ReconfigurationConsent> {
+    const consents = new Map<number, ReconfigurationConsent>();
+    for (const [bank, { epoch, consent }] of statuses)
+      if (consent && epoch === this.epoch && equalBytes(consent.successor, this.successor))
+        consents.set(bank, consent);
+    return consents;
+  }
+
+  #collect(bank: number, signature: Uint8Array): void {
+    const rejected = this.invalid.get(bank);
+    if (this.signatures.has(bank) || (rejected && equalBytes(rejected, signature))) return;
+    const isValid = this.options.verify(bank, this.epoch, this.successor, signature);
+    (isValid ? this.signatures : this.invalid).set(bank, signature);
+  }
+}
+
+/** Limits the work that peers can cause by forwarding reconfigurations, or by asking for one. */
+export class ReconfigurationForwarder {
+  /** Whether a forwarded reconfiguration was valid, so that this manifest has ended. */
+  hasSuccessor = false;
+  /** The last reconfiguration that each peer forwarded, not yet verified. */
+  private readonly unverified = new Map<number, Uint8Array>();
+  private checkingSince: number | null = null;
+  private checkAt = 0;
+  private readonly quietUntil = new Map<number, number>();
+  private isStopped = false;
+
+  onForwarded(from: number, bytes: Uint8Array, outbox: Outbox<BarrierOutput>): void {
+    if (bytes.length <= MAX_RECONFIGURATION_BYTES) this.unverified.set(from, bytes);
+    else outbox.output({ type: 'refused', from, code: 'RECONFIGURATION_TOO_LONG' });
+  }
+
+  onChecked(isValid: boolean, now: number): void {
+    this.hasSuccessor ||= isValid;
+    this.checkAt = retryTime(this.checkingSince ?? now, now);
+    this.checkingSince = null;
+  }
+
+  onLeftBehind(from: number, outbox: Outbox<BarrierOutput>, now: number): void {
+    if (now < (this.quietUntil.get(from) ?? 0)) return;
+    this.quietUntil.set(from, now + FORWARD_INTERVAL_MS);
+    outbox.output({ type: 'forward', to: from });
+  }
+
+  /**
+   * Has one forwarded reconfiguration verified, taking the peers in turn. This is rate-limited, because the
+   * sender controls how many BLS pairings the verification takes.
+   */
+  advance(haveAllArrived: boolean, outbox: Outbox<BarrierOutput>, now: number): void {
+    if (haveAllArrived && !this.isStopped) outbox.output({ type: 'stop-forwarding' });
+    this.isStopped ||= haveAllArrived;
+    const [first] = this.unverified;
+    if (!first || this.checkingSince !== null || now < this.checkAt) return;
+    const [from, bytes] = first;
+    this.unverified.delete(from);
+    this.checkingSince = now;
+    outbox.output({ type: 'check-forwarded', from, bytes });
+  }
+}

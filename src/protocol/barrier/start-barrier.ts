@@ -1,0 +1,241 @@
+/**
+ * The start barrier, by which banks agree when to begin an epoch and in which run, or to replace their
+ * manifest instead. It is our own construction; docs/protocol.md, "The start barrier", specifies it.
+ *
+ * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts` takes
+ * a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. It depends on
+ * nothing of the epoch itself, so a host may run it beside a local or a remote bank.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { Outbox, type StepEffects } from '../wire/effects.js';
+import {
+  type BarrierEntry,
+  type BarrierInput,
+  type BarrierOptions,
+  type BarrierOutput,
+  type BarrierTick,
+  barrierEntryCodec,
+} from './effects.js';
+import { EpochGate } from './epoch-gate.js';
+import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
+import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
+import type { Instant } from './time.js';
+
+/** The id of the only timer. The host answers it with a `tick` input. */
+export const TICK_TIMER = 'tick';
+/**
+ * The interval at which an unchanged status is resent. A status is also resent whenever a link reports a
+ * possible loss, so this is a last resort.
+ */
+export const REPEAT_MS = 60_000;
+/** The delay before the first resend after a link comes up. A bank that forwards ignores a peer for less. */
+const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
+
+/**
+ * One bank's start barrier under one manifest, as a deterministic state machine without clock, network or
+ * disk. f banks can neither start an epoch nor hold it up, and ready honest banks begin within two message
+ * delays of each other.
+ *
+ * The host carries out the effects of a step in this order: a `store` output, `persist`, `send`, and the other
+ * outputs. Only a `tick` persists or sends.
+ */
+export class StartBarrier {
+  readonly board: StatusBoard;
+  private readonly outbox = new Outbox<BarrierOutput>();
+  private readonly forwarder = new ReconfigurationForwarder();
+  private readonly saved: BarrierEntry | null;
+  private gate!: EpochGate;
+  private handshake: ReconfigurationHandshake | null = null;
+  private served: number;
+  private persisted: BarrierEntry | null = null;
+  private announced: Uint8Array | null = null;
+  private repeatAt = 0;
+  private catchUpAt: number | null = null;
+  /** The time until which other banks may need this one to finish the last epoch that it began. */
+  private neededUntil = Number.NEGATIVE_INFINITY;
+
+  /** @throws an encoding error if `saved` is damaged */
+  constructor(private readonly options: BarrierOptions) {
+    this.board = new StatusBoard(options.thresholds);
+    this.saved = options.saved ? decode(barrierEntryCodec, options.saved) : null;
+    this.served = options.served;
+    this.#enter(options.firstEpoch);
+  }
+
+  /** The first epoch that this bank does not know to be sealed. */
+  get epoch(): number {
+    return this.gate.epoch;
+  }
+
+  /** The status that this bank announces. */
+  get status(): BarrierStatus {
+    const { epoch, wish, stage } = this.gate;
+    const run = stage === 'ready' || stage === 'go' || stage === 'withdrawn' ? this.gate.run : 0;
+    return { epoch, wish, stage, run, served: this.served, consent: this.handshake?.consent ?? null };
+  }
+
+  /** Whether at least one honest bank asks for the epoch, so that the export is read. */
+  get isWanted(): boolean {
+    return this.gate.run > 0;
+  }
+
+  /** Whether the bank holds records with which it has not yet begun a run. */
+  get hasRecords(): boolean {
+    return this.gate.records !== null;
+  }
+
+  /** Whether the bank is too far behind to take part in its epoch. */
+  get isCatchingUp(): boolean {
+    return this.board.epoch > this.epoch + 1;
+  }
+
+  /** Returns the banks that are not ready for this bank's run. */
+  awaited(): number[] {
+    return this.gate.awaited();
+  }
+
+  /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
+  isNeeded(now: Instant): boolean {
+    if (this.gate.stage === 'go') return true;
+    const isBehind = (bank: number) => (this.board.statuses.get(bank)?.epoch ?? 0) < this.epoch;
+    return now.elapsed <= this.neededUntil && this.board.present.some(isBehind);
+  }
+
+  /** Returns whether the bank may close its links under this manifest, if it has stored a reconfiguration. */
+  mayLeave(now: Instant): boolean {
+    return this.forwarder.hasSuccessor || !this.handshake?.isLingering(now.elapsed);
+  }
+
+  /** Handles one input and returns its effects. Nothing that a peer sends makes it throw. */
+  step(input: BarrierInput, now: Instant): StepEffects<BarrierOutput> {
+    const { gate, handshake, forwarder, outbox } = this;
+    switch (input.type) {
+      case 'tick':
+        this.#onTick(input, now);
+        break;
+      case 'message':
+        this.#onMessage(input.from, input.bytes);
+        break;
+      case 'resend':
+        this.repeatAt = 0;
+        break;
+      case 'records':
+      case 'unreadable':
+        gate.onRead(input.type === 'records' ? input : null, now);
+        break;
+      case 'agreed':
+        if (input.epoch === gate.epoch) gate.isAgreed = true;
+        break;
+      case 'sealed':
+        if (input.next > gate.epoch) this.#onSealed(input.next, input.run, now);
+        break;
+      case 'consent':
+        if (input.epoch === gate.epoch) this.#onConsent(input.successor);
+        break;
+      case 'signed':
+        if (input.epoch === gate.epoch) handshake?.onSigned(input.signature, now.elapsed);
+        break;
+      case 'assembled':
+        if (input.epoch === gate.epoch) handshake?.onAssembled();
+        break;
+      case 'forwarded':
+        forwarder.onForwarded(input.from, input.bytes, outbox);
+        break;
+      case 'forwarded-checked':
+        forwarder.onChecked(input.isValid, now.elapsed);
+        break;
+      case 'left-behind':
+        forwarder.onLeftBehind(input.from, outbox, now.elapsed);
+        break;
+    }
+    outbox.timer(TICK_TIMER, input.type === 'tick' ? this.options.pollMs : 0);
+    return outbox.take();
+  }
+
+  #onMessage(from: number, bytes: Uint8Array): void {
+    const status = decodeBarrierStatus(bytes);
+    if (status) this.board.statuses.set(from, status);
+    else this.outbox.output({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
+  }
+
+  #onTick(tick: BarrierTick, now: Instant): void {
+    const { board, gate, outbox } = this;
+    const { self, schedule, thresholds } = this.options;
+    const publish = () => board.statuses.set(self, this.status);
+    board.present = [self, ...tick.linked];
+    publish();
+    this.#catchUp(now.elapsed);
+    schedule.due(now.wall, board.served(gate.epoch));
+    const due = schedule.due(now.wall, this.served);
+    // A bank that consents to a successor stays out of the epoch, because it may have to sign at any moment.
+    const mayEnter = tick.mayEnter && !this.handshake && !this.forwarder.hasSuccessor && !this.isCatchingUp;
+    gate.advance({ ...tick, mayEnter }, now, due, publish);
+    this.handshake?.advance(board, outbox, now.elapsed);
+    this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);
+    this.#persist();
+    this.#announce(tick.linked, now.elapsed);
+  }
+
+  /** Asks for missed seals once an honest bank has been ahead for Δ, in which a seal may arrive by itself. */
+  #catchUp(now: number): void {
+    const { delta, thresholds } = this.options;
+    if (this.board.epoch <= this.epoch) this.catchUpAt = null;
+    else if (this.catchUpAt === null) this.catchUpAt = now + delta;
+    else if (now >= this.catchUpAt) {
+      // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.
+      this.catchUpAt = now + 4 * delta * (thresholds.faults + 1);
+      this.outbox.output({ type: 'catch-up' });
+    }
+  }
+
+  #onConsent(successor: Uint8Array | null): void {
+    const { handshake, options, epoch } = this;
+    if (handshake?.isFinal || epoch === options.firstEpoch) return;
+    if (!successor) this.handshake = null;
+    // Other banks may have begun the epoch because of this bank's `go`, and may need it for their quorum.
+    else if (this.gate.lastGo > 0) this.outbox.output({ type: 'passed-over', epoch });
+    else if (!handshake || !equalBytes(handshake.successor, successor))
+      this.handshake = new ReconfigurationHandshake(options, epoch, successor);
+  }
+
+  #onSealed(next: number, run: number, now: Instant): void {
+    const { epoch, begun } = this.gate;
+    if (this.handshake) this.outbox.output({ type: 'passed-over', epoch });
+    // If an earlier run was sealed, the records that this bank read later are still owed an epoch.
+    const since = next === epoch + 1 && begun?.run === run ? begun.readAt : null;
+    if (since !== null) this.options.schedule.clearDue(since);
+    if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
+    if (run > 0) this.served = run;
+    this.outbox.output({ type: 'served', run: this.served, since });
+    this.#enter(next);
+  }
+
+  #enter(epoch: number): void {
+    const saved = this.saved?.epoch === epoch ? this.saved : null;
+    const { signed = null } = saved ?? {};
+    this.gate = new EpochGate(this.options, this.board, this.outbox, epoch, saved);
+    this.handshake =
+      signed && new ReconfigurationHandshake(this.options, epoch, signed.successor, signed.signature);
+    this.persisted = saved;
+  }
+
+  #persist(): void {
+    const { epoch, lastGo, begun } = this.gate;
+    const signed = this.handshake?.signed ?? null;
+    const before = this.persisted ?? { lastGo: 0, begun: null, signed: null };
+    if (lastGo === before.lastGo && begun?.run === before.begun?.run && !signed === !before.signed) return;
+    this.persisted = { epoch, lastGo, begun, signed };
+    this.outbox.persist(encode(barrierEntryCodec, this.persisted));
+  }
+
+  /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
+  #announce(linked: readonly number[], now: number): void {
+    const bytes = encodeBarrierStatus(this.status);
+    if (this.announced && equalBytes(bytes, this.announced) && now < this.repeatAt) return;
+    this.announced = bytes;
+    this.repeatAt = now + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
+    for (const to of linked) this.outbox.send(to, bytes);
+  }
+}

@@ -1,0 +1,148 @@
+/** The one message of the start barrier and the reconfiguration handshake, and the thresholds over it. */
+
+import {
+  bool,
+  decode,
+  encode,
+  fixed,
+  nullable,
+  oneOf,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+
+/** The stages of a bank. Their order is part of the wire format. */
+export const BARRIER_STAGES = [
+  'waiting',
+  'unavailable',
+  'withdrawn',
+  'out-of-budget',
+  'evaluating',
+  'ready',
+  'go',
+] as const;
+
+/**
+ * A bank's progress towards an epoch:
+ * - `waiting`: it waits for a run to be named, or is reading its export.
+ * - `unavailable`: it cannot take part now, for example because its export is missing or too old.
+ * - `withdrawn`: it has begun its run, but no longer offers those records, so it needs a later run.
+ * - `out-of-budget`: it lacks OPRF outputs and waits for its budget to be renewed, so nobody waits for it.
+ * - `evaluating`: it is requesting the OPRF outputs of its records.
+ * - `ready`: its records for its run are ready.
+ * - `go`: it is ready, and no longer waits for other banks.
+ */
+export type BarrierStage = (typeof BARRIER_STAGES)[number];
+
+/** An operator's consent to a successor manifest, from the epoch of the enclosing status on. */
+export interface ReconfigurationConsent {
+  /** The consortium id of the successor manifest. */
+  readonly successor: Uint8Array;
+  /** The bank's signature on the reconfiguration, once a quorum consents. */
+  readonly signature: Uint8Array | null;
+  /** Whether the bank has stored the signatures of a quorum. */
+  readonly done: boolean;
+}
+
+/**
+ * A bank's status at the barrier. It is sent in full on every change and periodically, so a lost message does
+ * no harm. It is not signed.
+ */
+export interface BarrierStatus {
+  /** The first epoch that the bank does not know to be sealed. */
+  readonly epoch: number;
+  /** The latest run that the bank asks for in this epoch, or 0 for none. */
+  readonly wish: number;
+  readonly stage: BarrierStage;
+  /** The run to which the stages `withdrawn`, `ready` and `go` refer. It is 0 in the other stages. */
+  readonly run: number;
+  /** The run in which the previous epoch was sealed, or 0 if the bank does not know it. */
+  readonly served: number;
+  readonly consent: ReconfigurationConsent | null;
+}
+
+const codec = struct<BarrierStatus>({
+  epoch: varint,
+  wish: varint,
+  stage: oneOf(BARRIER_STAGES),
+  run: varint,
+  served: varint,
+  consent: nullable(
+    struct<ReconfigurationConsent>({
+      successor: fixed(32, 'successor'),
+      signature: nullable(fixed(64, 'signature')),
+      done: bool,
+    }),
+  ),
+});
+
+/** Encodes a status as a message for the channel `start-barrier`. */
+export const encodeBarrierStatus = (status: BarrierStatus): Uint8Array => encode(codec, status);
+/** Decodes a status. Returns null if it is malformed. */
+export const decodeBarrierStatus = (bytes: Uint8Array): BarrierStatus | null =>
+  unlessRefused(() => decode(codec, bytes));
+
+/** The sizes from which the thresholds follow. A manifest has them. */
+export interface Thresholds {
+  readonly size: number;
+  readonly faults: number;
+  readonly quorum: number;
+}
+
+/**
+ * Holds the latest status of each bank, including this one, and counts the banks that support a step. A bank
+ * that is past an epoch supports every step in it, because it will never announce one for that epoch again.
+ */
+export class StatusBoard {
+  readonly statuses = new Map<number, BarrierStatus>();
+  /** This bank and those whose link is up. The others may have crashed, so they support nothing. */
+  present: readonly number[] = [];
+
+  constructor(private readonly thresholds: Thresholds) {}
+
+  /** The highest epoch that at least one honest bank has reached. */
+  get epoch(): number {
+    return this.#honestLowerBound((status) => status.epoch);
+  }
+
+  /** Returns the run of the epoch before this one. It is no later than one that an honest bank names. */
+  served(epoch: number): number {
+    return this.#honestLowerBound((status) => (status.epoch >= epoch ? status.served : 0));
+  }
+
+  /** Returns the present banks that are in this epoch, and whose status satisfies a condition. */
+  banksWith(epoch: number, holds: (status: BarrierStatus) => boolean): number[] {
+    return this.present.filter((bank) => {
+      const status = this.statuses.get(bank);
+      return status?.epoch === epoch && holds(status);
+    });
+  }
+
+  /** Counts the present banks whose status satisfies a condition, and those that are past the epoch. */
+  support(epoch: number, holds: (status: BarrierStatus) => boolean): number {
+    const past = this.present.filter((bank) => (this.statuses.get(bank)?.epoch ?? 0) > epoch);
+    return past.length + this.banksWith(epoch, holds).length;
+  }
+
+  /** Returns the runs that f + 1 banks ask for, latest first. An honest bank asks for each of them. */
+  namedRuns(epoch: number): number[] {
+    const wishes = this.banksWith(epoch, ({ wish }) => wish > 0).map((bank) => this.statuses.get(bank)!.wish);
+    return [...new Set(wishes)]
+      .filter((run) => this.support(epoch, ({ wish }) => wish === run) > this.thresholds.faults)
+      .sort((a, b) => b - a);
+  }
+
+  /** Returns the latest run such that at least one honest bank asks for it or for a later one. */
+  wishedRun(epoch: number): number {
+    return this.#honestLowerBound((status, bank) =>
+      status.epoch === epoch && this.present.includes(bank) ? status.wish : 0,
+    );
+  }
+
+  /** Returns the (f + 1)-th highest value among the statuses. An honest bank has a value at least that high. */
+  #honestLowerBound(of: (status: BarrierStatus, bank: number) => number): number {
+    const values = [...this.statuses].map(([bank, status]) => of(status, bank));
+    return values.sort((a, b) => b - a)[this.thresholds.faults] ?? 0;
+  }
+}

@@ -1,0 +1,124 @@
+/** Clocks, run numbers and schedules, as the start barrier uses them. All times are in milliseconds. */
+
+/** A reading of a host's two clocks. */
+export interface Instant {
+  /** The monotonic clock, which times all waits. */
+  readonly elapsed: number;
+  /** The wall clock, in Unix time. It may jump, and it differs between banks. */
+  readonly wall: number;
+}
+
+/**
+ * Returns the time between two instants, by the clock that has advanced more. The monotonic clock stands still
+ * while a machine is suspended, and the wall clock may be set back.
+ */
+export const timeSince = (then: Instant, now: Instant): number =>
+  Math.max(now.elapsed - then.elapsed, now.wall - then.wall);
+
+/**
+ * Returns the earliest time for repeating work that lasted from `start` to `end`. The interval is at least ten
+ * times the work's duration, so repeated work takes at most a tenth of the time, however expensive a peer or
+ * a file makes it.
+ */
+export const retryTime = (start: number, end: number, minIntervalMs = 1000): number =>
+  start + Math.max(minIntervalMs, 10 * (end - start));
+
+/** The tolerated clock skew. A run that is further in the future than this is taken for a clock error. */
+export const MAX_SKEW_MS = 3_600_000;
+
+const MINUTE_MS = 60_000;
+/** Scheduled times are whole seconds. This offset tells a requested run from a scheduled one. */
+const REQUEST_OFFSET_MS = 500;
+
+/**
+ * Returns the run that a request names at this time. It is the same for a whole minute, so that requests at
+ * several banks name the same run.
+ */
+export const requestedRun = (wall: number): number => wall - (wall % MINUTE_MS) + REQUEST_OFFSET_MS;
+
+/** Returns the scheduled time of a run or of its retries (`run + 1` and so on), or 0 for a requested run. */
+export const scheduledTimeOf = (run: number): number =>
+  run % 1000 < REQUEST_OFFSET_MS ? run - (run % 1000) : 0;
+
+/**
+ * Tracks which scheduled time is due, on a wall clock that may jump. Missed times collapse into the latest
+ * one. A time is not due again if banks with faster clocks have already run its epoch.
+ */
+export class Schedule {
+  private latestDue = 0;
+  private lastChecked: number;
+  /** The next scheduled time, or infinity if there is none. */
+  next: number;
+
+  /**
+   * @param after returns the first scheduled time after the given one: a whole second, or infinity
+   * @param since the time after which scheduled times still call for an epoch
+   */
+  constructor(
+    private readonly after: (time: number) => number,
+    since: number,
+  ) {
+    this.lastChecked = since;
+    this.next = after(since);
+  }
+
+  /**
+   * Returns the scheduled time for which this bank asks for an epoch, or 0 for none.
+   * @param served the run of the last sealed epoch
+   */
+  due(now: number, served: number): number {
+    if (now >= this.next) this.latestDue = this.#latest(now);
+    if (now >= this.next || now < this.lastChecked) this.next = this.after(now);
+    this.lastChecked = now;
+    if (this.latestDue > now || (this.latestDue <= served && served <= now + MAX_SKEW_MS)) this.latestDue = 0;
+    return this.latestDue;
+  }
+
+  /** Clears the due time if an epoch was sealed with records that were read at or after it. */
+  clearDue(readAt: number): void {
+    if (this.latestDue <= readAt) this.latestDue = 0;
+  }
+
+  /**
+   * Finds the latest scheduled time up to `now` by bisection, because the clock may have jumped over millions
+   * of them.
+   */
+  #latest(now: number): number {
+    let latest = this.next;
+    let limit = now;
+    while (limit - latest >= 1000) {
+      const middle = Math.floor((latest + limit) / 2);
+      const found = this.after(middle);
+      if (found <= now) latest = found;
+      else limit = middle;
+    }
+    return latest;
+  }
+}
+
+/**
+ * Times the wait for the remaining banks once a quorum is ready. The wait is `gatherMs`. It keeps restarting
+ * while one of those banks is requesting OPRF evaluations, for at most `oprfWaitMs` in all.
+ */
+export class StragglerTimeout {
+  private from: number;
+
+  /** @param since the time at which the quorum formed, on the monotonic clock */
+  constructor(
+    private readonly since: number,
+    private readonly gatherMs: number,
+    private readonly oprfWaitMs: number,
+  ) {
+    this.from = since;
+  }
+
+  /**
+   * Returns whether the wait has ended.
+   * @param allowedMs the time that the running OPRF evaluations may take, or 0 if there are none
+   */
+  isOver(now: number, allowedMs: number): boolean {
+    const limit = this.since + Math.min(allowedMs, this.oprfWaitMs);
+    this.from = Math.max(this.from, Math.min(now, limit));
+    return now >= limit && now - this.from >= this.gatherMs;
+  }
+}
