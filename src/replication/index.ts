@@ -71,6 +71,7 @@ export {
   type EngineOptions,
   type EngineOutput,
   type EngineStatus,
+  type LoggedEffects,
   MAX_MESSAGE,
   MAX_PAYLOAD,
 } from './engine/engine.js';

@@ -2,7 +2,7 @@
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
 //   npm run bench -- --against COMMIT   whole epochs, compared with another build; see --help
-//   npm run bench -- operations [PART…] the replication engines: traffic, throughput, heap
+//   npm run bench -- operations [PART…] the replication engines: traffic, etcd (set ETCD to its program), heap
 //   npm run bench -- scale [PART…] [--records N] [--folder F]   large datasets: csv, parquet, epoch, simulate
 //
 // `npm run bench -- truth` prints the table of docs/truth.md.

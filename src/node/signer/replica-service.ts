@@ -87,7 +87,7 @@ export function replicaService(
 }
 
 /**
- * Wraps a store with a durable counter that grows whenever one of its logs does, so that an older copy has a
+ * Wraps a store with a durable counter that grows whenever the replica syncs, so that an older copy has a
  * lower count.
  */
 function withPosition(inner: ReplicaStore): { store: ReplicaStore; found: number; position: () => number } {
@@ -102,22 +102,17 @@ function withPosition(inner: ReplicaStore): { store: ReplicaStore; found: number
     },
     names: (from, to, limit) => inner.names(from, to, limit),
     transact: (changes) => inner.transact(changes),
-    log(name) {
-      const log = inner.log(name);
-      return {
-        get entries() {
-          return log.entries;
-        },
-        append(entries) {
-          log.append(entries);
-          grown ||= entries.length > 0;
-        },
-        replace: (entries) => log.replace(entries),
-      };
+    log: (name) => inner.log(name),
+    sync() {
+      inner.sync();
+      grown = true;
     },
   };
   const position = (): number => {
-    if (grown) mark.replace([encode(u53, ++count)]);
+    if (grown) {
+      mark.replace([encode(u53, ++count)]);
+      inner.sync();
+    }
     grown = false;
     return count;
   };

@@ -14,7 +14,10 @@ export type SqliteError =
 interface Database {
   prepare(sql: string): Statement;
   pragma(text: string, options?: { readonly simple: boolean }): unknown;
-  transaction(action: () => void): { readonly immediate: () => void };
+  exec(sql: string): void;
+  transaction<A extends unknown[]>(
+    action: (...values: A) => void,
+  ): { readonly immediate: (...values: A) => void };
   close(): void;
 }
 interface Statement {
@@ -28,6 +31,8 @@ const INSTALL = 'npm install better-sqlite3@12';
 /** "CcdR" in ASCII, which distinguishes the file from the databases of other applications. */
 const APPLICATION_ID = 0x43636452;
 const VERSION = 3;
+/** The pages of 4 kB after which SQLite copies its own write-ahead log into the file, with three syncs. */
+const WAL_PAGES = 4000;
 
 const toUint8Array = (bytes: unknown): Uint8Array => {
   const { buffer, byteOffset, length } = bytes as Uint8Array;
@@ -37,7 +42,8 @@ const toUint8Array = (bytes: unknown): Uint8Array => {
 /**
  * Stores a replica's state and logs in one SQLite file, using the optional package `better-sqlite3` 12.
  *
- * A transaction is durable when it returns, provided that the disk honours syncs (`synchronous = FULL`). The
+ * A transaction survives the death of the process once it returns, and a power failure after the next
+ * {@link SqliteStore.sync}, provided that the disk honours syncs. The
  * store does not detect tampering; the replica does when it reads.
  */
 export class SqliteStore implements ReplicaStore {
@@ -45,6 +51,7 @@ export class SqliteStore implements ReplicaStore {
   readonly #names: Statement;
   readonly #put: Statement;
   readonly #remove: Statement;
+  readonly #inTransaction: (action: () => void) => void;
 
   private constructor(private readonly database: Database) {
     this.#get = database.prepare('SELECT value FROM state WHERE name = ?').pluck();
@@ -53,6 +60,7 @@ export class SqliteStore implements ReplicaStore {
       .pluck();
     this.#put = database.prepare('INSERT OR REPLACE INTO state (name, value) VALUES (?, ?)');
     this.#remove = database.prepare('DELETE FROM state WHERE name = ?');
+    this.#inTransaction = database.transaction((action: () => void) => action()).immediate;
   }
 
   /**
@@ -111,6 +119,14 @@ export class SqliteStore implements ReplicaStore {
     };
   }
 
+  sync(): void {
+    // SQLite has no call that only syncs. A commit under FULL syncs its whole write-ahead log, so this commits a
+    // write that changes nothing.
+    this.database.exec(
+      `PRAGMA synchronous = FULL; PRAGMA user_version = ${VERSION}; PRAGMA synchronous = NORMAL`,
+    );
+  }
+
   /** The file's size in bytes. Freed pages are reused before it grows. */
   get bytes(): number {
     const pragma = (name: string): number => this.database.pragma(name, { simple: true }) as number;
@@ -120,10 +136,6 @@ export class SqliteStore implements ReplicaStore {
   /** Closes the file, which another process may then open. */
   close(): void {
     this.database.close();
-  }
-
-  #inTransaction(action: () => void): void {
-    this.database.transaction(action).immediate();
   }
 }
 
@@ -153,7 +165,9 @@ function prepare(database: Database, path: string): void {
   // The lock is held from the first write until the file is closed, which keeps other processes out.
   database.pragma('locking_mode = EXCLUSIVE');
   database.pragma('journal_mode = WAL');
-  database.pragma('synchronous = FULL');
+  // Under NORMAL a commit does not wait for the disk. A power failure can lose the last commits, but no others.
+  database.pragma('synchronous = NORMAL');
+  database.pragma(`wal_autocheckpoint = ${WAL_PAGES}`);
   const tables = database.prepare('SELECT count(*) FROM sqlite_master').pluck().get();
   const [application, version] = ['application_id', 'user_version'].map((name) =>
     database.pragma(name, { simple: true }),

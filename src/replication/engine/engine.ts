@@ -4,7 +4,7 @@
 
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import type { StepEffects } from '../../protocol/wire/effects.js';
+import { Outbox, type StepEffects } from '../../protocol/wire/effects.js';
 
 /**
  * A replication engine: a state machine that agrees with its peers on one total order of opaque payloads.
@@ -18,10 +18,10 @@ import type { StepEffects } from '../../protocol/wire/effects.js';
  * payloads are never empty.
  *
  * **Driving an engine.** Create it from its write-ahead log ({@link EngineOptions}) and pass `start` once.
- * For each input, call {@link Engine.step}, append `persist` to the log and wait until it is durable, then
- * send `send`, set `timers` and handle `output`. A host may run several steps before one sync, if it then
- * carries out their effects in order, with all `persist` first. Nothing is sent before it is durable, so a
- * log may lose a torn tail, but nothing else.
+ * For each input, call {@link Engine.step}, append `persist` to the log and, unless `mustSync` is false, wait
+ * until the log is durable. Then send `send`, set `timers` and handle `output`. A host may run several steps before one sync, if it then
+ * carries out their effects in order, with all `persist` first. A log may lose any tail that was not
+ * synced, but nothing else.
  *
  * **Recovery from the log.** Pass every durable entry, in order, as {@link EngineOptions.log}.
  *
@@ -243,7 +243,38 @@ export type EngineOutput =
  * most {@link MAX_MESSAGE} bytes and are never addressed to this replica. The operations log keeps its own
  * timer ids apart from the engine's.
  */
-export type EngineEffects = StepEffects<EngineOutput>;
+export type EngineEffects = LoggedEffects<EngineOutput>;
+
+/** The effects of a step whose log records may not need a sync. */
+export interface LoggedEffects<O> extends StepEffects<O> {
+  /**
+   * Whether the store must be durable before the other effects are carried out. It is false if `persist` holds
+   * only facts that a quorum can supply again, such as a decision. Default: true unless `persist` is empty.
+   */
+  readonly mustSync?: boolean;
+}
+
+/** Collects {@link LoggedEffects}. */
+export class LoggingOutbox<O> extends Outbox<O> {
+  #mustSync = false;
+
+  /** @param mustSync false if losing the record in a crash cannot make the replica break a promise */
+  override persist(record: Uint8Array, mustSync = true): void {
+    super.persist(record);
+    this.#mustSync ||= mustSync;
+  }
+
+  /** Demands a sync in this step, for an earlier write to the store. */
+  requireSync(): void {
+    this.#mustSync = true;
+  }
+
+  override take(): LoggedEffects<O> {
+    const effects = { ...super.take(), mustSync: this.#mustSync };
+    this.#mustSync = false;
+    return effects;
+  }
+}
 
 /** An engine's current role, view and indexes. */
 export interface EngineStatus {

@@ -156,7 +156,7 @@ export class HostedReplica {
   constructor(private options: HostedReplicaOptions) {
     const { store, index, authenticator, random } = options;
     this.#executor = new Executor(options);
-    this.#log = new SharedLog(store.log('replica'));
+    this.#log = new SharedLog(store);
     const entries = this.#log.read();
     this.#reconfigurer = new Reconfigurer(entries.finals, options, {
       send: (to, bytes) => this.#outbox.send(to, bytes),

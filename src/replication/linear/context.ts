@@ -9,9 +9,9 @@ import {
   type Voters,
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
-import { Outbox } from '../../protocol/wire/effects.js';
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import type { EngineOutput } from '../engine/engine.js';
+import { LoggingOutbox } from '../engine/engine.js';
 import { MAX_BLOCK } from './block.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
 
@@ -34,11 +34,6 @@ export interface LinearSettings {
    * 32.
    */
   readonly payloads: number;
-  /**
-   * The milliseconds that a leader waits, after a block of several payloads, for a similar number to fill the
-   * next block; 0 disables the wait. Default: 10.
-   */
-  readonly gather: number;
   /**
    * The bytes of blocks before the stable checkpoint that stay in memory for slightly lagging replicas.
    * Default: 1 MiB.
@@ -84,9 +79,15 @@ export const LINEAR_ALLOWANCES = {
   forgeries: MAX_FORGERIES,
 };
 
+/**
+ * The records that need no sync. A quorum has durably locked a decided block, and signed a stable checkpoint
+ * whose state it holds, so a replica that loses such a record learns it again.
+ */
+const RECOVERABLE: ReadonlySet<LinearRecord['type']> = new Set(['decided', 'stable']);
+
 /** The configuration and outbox that all parts of one replica's linear engine share. */
 export class LinearContext {
-  readonly outbox = new Outbox<EngineOutput>();
+  readonly outbox = new LoggingOutbox<EngineOutput>();
   readonly allowances = new Allowances(LINEAR_ALLOWANCES);
   readonly others: readonly number[];
   readonly codecs: ReturnType<typeof linearCodecs>;
@@ -120,7 +121,7 @@ export class LinearContext {
   }
 
   write(record: LinearRecord): void {
-    this.outbox.persist(encode(this.codecs.record, record));
+    this.outbox.persist(encode(this.codecs.record, record), !RECOVERABLE.has(record.type));
   }
 
   /** Reports a refused message. One that no honest replica sends counts against the sender's allowance. */

@@ -81,16 +81,14 @@ export function linear(options: LinearOptions): EngineFactory {
     heartbeat = 1000,
     votes = 'leader',
     payloads = 32,
-    gather = 10,
     kept = 1 << 20,
   } = options;
-  const settings = { timeout, heartbeat, votes, payloads, gather, kept };
+  const settings = { timeout, heartbeat, votes, payloads, kept };
   for (const name of ['timeout', 'heartbeat', 'payloads'] as const)
     expectOption(name, Number.isSafeInteger(settings[name]) && settings[name] >= 1);
   expectOption('heartbeat', heartbeat < timeout);
   expectOption('payloads', payloads <= MAX_PAYLOADS);
   expectOption('votes', votes === 'leader' || votes === 'all');
-  expectOption('gather', gather >= 0 && gather < timeout);
   expectOption('kept', kept >= 0);
   expectOption('sign', typeof sign === 'function');
   expectTolerance(manifest.keys.length, manifest.faults);
@@ -126,7 +124,6 @@ class LinearEngine implements Engine {
   readonly #evidence: LinearEvidencePool;
   readonly #checkpoints: LinearCheckpoints;
   readonly #blockSync: BlockSync;
-  readonly #batcher: BlockBatcher;
   readonly #peers: PeerProgress;
   readonly #accept: EngineOptions['accept'];
   #height: HeightConsensus;
@@ -157,7 +154,6 @@ class LinearEngine implements Engine {
     this.#accept = accept;
     this.#committed = applied;
     this.#views = new ViewSynchronizer(context);
-    this.#batcher = new BlockBatcher(context);
     this.#evidence = new LinearEvidencePool(context);
     this.#checkpoints = new LinearCheckpoints(context, this.#chain);
     this.#blockSync = new BlockSync(context, this.#chain);
@@ -249,7 +245,6 @@ class LinearEngine implements Engine {
       }
       case 'timer':
         if (input.id === HEARTBEAT_TIMER) this.#onHeartbeat();
-        if (input.id === GATHER_TIMER) this.#batcher.onTimer();
         if (input.id !== LEADER_TIMER) return;
         if (leader !== context.self)
           context.outbox.output({ type: 'suspected', replica: leader, reason: 'timeout' });
@@ -379,16 +374,10 @@ class LinearEngine implements Engine {
     }
     if (this.#fetching !== null) return false;
     this.#deliver();
-    const waits =
-      height.round === 0 &&
-      !height.proposal &&
-      this.status.accepts &&
-      this.#batcher.shouldWait(this.#queue.length);
-    if (!waits && !this.#checkpoints.isFull) height.advance(this.#queue);
+    if (!this.#checkpoints.isFull) height.advance(this.#queue);
     const certificate = height.decision;
     const block = certificate && height.log.block(certificate);
     if (!block) return false;
-    this.#batcher.onDecided(block.payloads.length, this.#queue.length);
     this.#decide({ block, certificate });
     return true;
   }
@@ -518,46 +507,5 @@ class FutureMessageBuffer {
     const all = [...this.#held.values()].flat();
     this.#held.clear();
     return all;
-  }
-}
-
-export const GATHER_TIMER = 'linear/gather';
-/** The wait is split into this many timers, so that a busy process reads its links in between. */
-const GATHER_STEPS = 5;
-
-/**
- * Group commit for the leader. After a large block its clients get their results and submit again a moment
- * later, and proposing the first such payload alone would cost an extra block. So the leader briefly waits
- * for as many payloads as were in flight at the last decision. It never waits when payloads arrive one at a
- * time.
- */
-class BlockBatcher {
-  #expected = 0;
-  /** The number of timer steps left, or null while no timer runs. */
-  #left: number | null = null;
-
-  constructor(private readonly context: LinearContext) {}
-
-  /** Records how many payloads were in a decided block, and how many were queued behind it. */
-  onDecided(inBlock: number, queued: number): void {
-    this.#expected = inBlock > 1 ? inBlock + queued : 0;
-    this.#left = null;
-  }
-
-  /** Returns whether the leader should wait for more payloads than are queued, and starts the timer if so. */
-  shouldWait(queued: number): boolean {
-    if (queued === 0 || queued >= this.#expected || this.context.settings.gather === 0) return false;
-    if (this.#left === null) this.#step(GATHER_STEPS);
-    return true;
-  }
-
-  onTimer(): void {
-    if (this.#left === 1) this.#expected = 0;
-    else if (this.#left !== null) this.#step(this.#left - 1);
-  }
-
-  #step(left: number): void {
-    this.#left = left;
-    this.context.outbox.timer(GATHER_TIMER, Math.ceil(this.context.settings.gather / GATHER_STEPS));
   }
 }

@@ -7,8 +7,6 @@
 
 import { uint64 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { StepEffects } from '../../protocol/wire/effects.js';
-import { Outbox } from '../../protocol/wire/effects.js';
 import type {
   Checkpoint,
   Engine,
@@ -18,6 +16,7 @@ import type {
   EngineOutput,
   EngineStatus,
 } from '../engine/engine.js';
+import { type LoggedEffects, LoggingOutbox } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import type { Executor } from '../operations/executor.js';
 import { BATCH_SIZE, type SignedBatch } from '../operations/operation.js';
@@ -44,11 +43,6 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
     Partial<Pick<Executor, 'interval' | 'successor'>>;
   /** The verified final checkpoint of the previous manifest, from which this replica's log continues. */
   readonly base?: Checkpoint | undefined;
-  /**
-   * The milliseconds that a leader waits for more operations before it proposes an entry that is not full
-   * (under 100 operations). Default: 10.
-   */
-  readonly delay?: number;
 }
 
 /** An event that the host passes to a {@link Replica}. */
@@ -137,7 +131,6 @@ export const MAX_UNEXECUTED = 64;
  * checkpoint, and checking after each would take half of the running time.
  */
 const INSPECTION_INTERVAL = 12;
-const DELAY_TIMER = 'log/delay';
 const TICK_TIMER = 'log/tick';
 /** A replica with more committed entries than this to execute does not blame the leader for a wait. */
 const MAX_CURRENT_BACKLOG = 4;
@@ -150,7 +143,7 @@ const MAX_CURRENT_BACKLOG = 4;
  * never waits for the disk.
  */
 export class Replica {
-  readonly #outbox = new Outbox<ReplicaOutput>();
+  readonly #outbox = new LoggingOutbox<ReplicaOutput>();
   readonly #effects: LogEffects = {
     task: (task) => this.#outbox.output({ type: 'task', task }),
     send: (to, message) => this.#outbox.send(to, frameLogMessage(message)),
@@ -173,8 +166,6 @@ export class Replica {
   #successor: Uint8Array | null;
   #nextInspection = 0;
   #inspected = { nodes: 0, records: 0 };
-  /** The state of the batching delay for an entry that is not full; null if it has not started. */
-  #delay: 'over' | 'runs' | null = null;
   /** The leader's turn as it was last reported to the engine. */
   #turn: number | null = null;
   /** The number of ticks since the last message from any peer. */
@@ -250,7 +241,7 @@ export class Replica {
    * Handles one input and returns its effects. No message of up to f peers can make it throw.
    * @throws `EngineError` `STATE_DIVERGED`
    */
-  step(input: ReplicaInput): StepEffects<ReplicaOutput> {
+  step(input: ReplicaInput): LoggedEffects<ReplicaOutput> {
     this.#dispatch(input);
     this.#propose();
     this.#reportProgress();
@@ -260,6 +251,8 @@ export class Replica {
   #dispatch(input: ReplicaInput): void {
     switch (input.type) {
       case 'start':
+        // A process that was killed may have left writes that this one reads, but that are not on the disk yet.
+        this.#outbox.requireSync();
         this.#stepEngine(input);
         this.#outbox.timer(TICK_TIMER, this.#tickMs);
         // The host may have crashed before the engine learned of the checkpoints after the stable one.
@@ -304,8 +297,7 @@ export class Replica {
   }
 
   #onTimer(id: string): void {
-    if (id === DELAY_TIMER) this.#delay = 'over';
-    else if (id === TRANSFER_TIMER) this.#transfer.tryNextSource();
+    if (id === TRANSFER_TIMER) this.#transfer.tryNextSource();
     else if (id === TICK_TIMER) this.#tick();
     else this.#stepEngine({ type: 'timer', id });
   }
@@ -343,9 +335,14 @@ export class Replica {
         if (answer.successor) this.#close(answer.successor);
         this.#outbox.output({ type: 'executed', index, results, checkpoint: root !== null });
         this.#admission.onExecuted(results);
-        if (root) this.#onCheckpoint({ index, root });
+        if (root) this.#effects.task({ type: 'flush', index, root });
         return;
       }
+      case 'flushed':
+        // Peers discard their logs on the strength of this replica's word that it holds the state.
+        this.#outbox.requireSync();
+        this.#onCheckpoint({ index: answer.index, root: answer.root });
+        return;
       case 'found':
         this.#admission.onLookup(answer);
         return;
@@ -371,6 +368,7 @@ export class Replica {
   }
 
   #onRestored(checkpoint: Checkpoint): void {
+    this.#outbox.requireSync();
     this.#transfer.end();
     this.#applied = checkpoint.index;
     this.#committed = checkpoint.index;
@@ -406,8 +404,8 @@ export class Replica {
 
   /** Passes an input to the engine and merges its effects into the current step. */
   #stepEngine(input: EngineInput): void {
-    const { persist, send, timers, output } = this.#engine.step(input);
-    for (const entry of persist) this.#outbox.persist(entry);
+    const { persist, mustSync, send, timers, output } = this.#engine.step(input);
+    for (const entry of persist) this.#outbox.persist(entry, mustSync);
     // A broadcast is framed once, not once per receiver.
     let framed: Uint8Array | undefined;
     for (const [i, { to, bytes }] of send.entries()) {
@@ -442,7 +440,10 @@ export class Replica {
     }
   }
 
-  /** Proposes full entries at once, and a partial entry when the batching delay is over. */
+  /**
+   * Proposes full entries at once, and a partial one only when no entry is in flight. An idle leader thus never
+   * waits, and a busy one fills its entries, without any timer.
+   */
   #propose(): void {
     while (
       !this.#successor &&
@@ -450,14 +451,9 @@ export class Replica {
       this.#engine.status.accepts &&
       this.#committed - this.#applied <= MAX_UNEXECUTED
     ) {
-      const due = this.#delay === 'over' || this.options.delay === 0;
-      if (this.#admission.ready < BATCH_SIZE && !due) {
-        if (this.#delay === null) this.#outbox.timer(DELAY_TIMER, this.options.delay ?? 10);
-        this.#delay = 'runs';
-        return;
-      }
+      const { last, committed } = this.#engine.status;
+      if (this.#admission.ready < BATCH_SIZE && last > committed) return;
       this.#stepEngine({ type: 'propose', payload: this.#admission.takeEntry() });
-      if (this.#delay === 'over') this.#delay = null;
     }
   }
 

@@ -240,6 +240,8 @@ export class Executor implements StateReader {
     switch (task.type) {
       case 'execute':
         return this.#execute(task.index, task.payload);
+      case 'flush':
+        return { ...task, type: 'flushed' };
       case 'find':
         return {
           type: 'found',

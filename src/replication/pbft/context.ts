@@ -1,7 +1,6 @@
 import { encode } from '../../crypto/encoding/encoding.js';
-import { Outbox } from '../../protocol/wire/effects.js';
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
-import { type EngineOptions, type EngineOutput, MAX_PAYLOAD } from '../engine/engine.js';
+import { type EngineOptions, type EngineOutput, LoggingOutbox, MAX_PAYLOAD } from '../engine/engine.js';
 import { messageCodec, type PbftMessage } from './messages.js';
 import { areConflicting, type PbftCommittee, type PbftVote, proofOf, verifyPbftProof } from './statements.js';
 import { PbftWal } from './wal.js';
@@ -72,7 +71,7 @@ const ALLOWANCES = {
 
 /** The configuration, write-ahead log and outbox that all parts of one PBFT replica share. */
 export class PbftContext {
-  readonly outbox = new Outbox<EngineOutput>();
+  readonly outbox = new LoggingOutbox<EngineOutput>();
   readonly wal: PbftWal;
   /** The replicas proven faulty since this engine started. */
   readonly convicted = new Set<number>();
@@ -85,7 +84,7 @@ export class PbftContext {
     readonly committee: PbftCommittee,
     log: readonly Uint8Array[],
   ) {
-    this.wal = new PbftWal(log, (record) => this.outbox.persist(record), committee.base);
+    this.wal = new PbftWal(log, (record, mustSync) => this.outbox.persist(record, mustSync), committee.base);
   }
 
   /** The primary of the view that this replica is in or is waiting for. */

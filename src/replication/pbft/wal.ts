@@ -68,6 +68,12 @@ const recordCodec = union<{
 type PbftRecord = Decoded<typeof recordCodec>;
 
 /**
+ * The records that need no sync. A quorum has durably prepared a decided payload, and signed a stable checkpoint
+ * whose state it holds, so a replica that loses such a record learns it again.
+ */
+const RECOVERABLE: ReadonlySet<PbftRecord['type']> = new Set(['decided', 'stable']);
+
+/**
  * PBFT's write-ahead log, and the durable state that it describes. The state changes only through records, so
  * any prefix of the log is a state that the replica could have been in.
  */
@@ -84,7 +90,7 @@ export class PbftWal {
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
     log: readonly Uint8Array[],
-    private readonly persist: (record: Uint8Array) => void,
+    private readonly persist: (record: Uint8Array, mustSync: boolean) => void,
     private readonly base = 0,
   ) {
     for (const [entry, stored] of log.entries()) {
@@ -125,7 +131,10 @@ export class PbftWal {
 
   write(record: PbftRecord): void {
     const known = 'statement' in record && this.payload(record.statement);
-    this.persist(encode(recordCodec, known ? { ...record, payload: null } : record));
+    this.persist(
+      encode(recordCodec, known ? { ...record, payload: null } : record),
+      !RECOVERABLE.has(record.type),
+    );
     this.#apply(record);
   }
 

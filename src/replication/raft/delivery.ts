@@ -35,7 +35,7 @@ export class EntryDelivery {
       wal.saveCheckpoint(installed);
       outbox.output({ type: 'stable', checkpoint: toCheckpoint(installed) });
     }
-    this.#committed = Math.max(applied, wal.checkpoint?.last.index ?? wal.base);
+    this.#committed = Math.max(applied, wal.committed, wal.checkpoint?.last.index ?? wal.base);
     this.#delivered = applied;
   }
 
@@ -74,6 +74,7 @@ export class EntryDelivery {
 
   deliver(): void {
     if (this.isBehind || this.hasLostState || this.#delivered === this.#committed) return;
+    this.wal.setCommitted(this.#committed);
     for (const { payload } of this.wal.log.after(this.#delivered)) {
       if (this.#delivered === this.#committed) return;
       this.outbox.output({ type: 'committed', index: ++this.#delivered, payload });

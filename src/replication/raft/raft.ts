@@ -17,7 +17,6 @@
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
-import { Outbox } from '../../protocol/wire/effects.js';
 import {
   corruptLog,
   type Engine,
@@ -29,6 +28,7 @@ import {
   type EngineStatus,
   expectOption,
   expectPayload,
+  LoggingOutbox,
   misused,
 } from '../engine/engine.js';
 import { EntryDelivery } from './delivery.js';
@@ -106,7 +106,7 @@ const ROLES = {
  */
 export class RaftEngine implements Engine {
   readonly maxByzantine = 0;
-  readonly #outbox = new Outbox<EngineOutput>();
+  readonly #outbox = new LoggingOutbox<EngineOutput>();
   readonly #wal: RaftWal;
   readonly #delivery: EntryDelivery;
   #role: keyof typeof ROLES = 'follower';
@@ -126,7 +126,11 @@ export class RaftEngine implements Engine {
     private readonly options: EngineOptions,
     private readonly settings: RaftSettings,
   ) {
-    this.#wal = new RaftWal(options.log, (record) => this.#outbox.persist(record), options.base);
+    this.#wal = new RaftWal(
+      options.log,
+      (record, mustSync) => this.#outbox.persist(record, mustSync),
+      options.base,
+    );
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
     if (options.applied > this.#wal.log.last.index)

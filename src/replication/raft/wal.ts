@@ -38,6 +38,11 @@ export const recordCodec = union<{
   fetching: RaftCheckpoint;
   /** The replica has lost its log and abstains, or has rejoined. */
   abstains: { readonly abstains: boolean };
+  /**
+   * The entries up to this one are committed, so a restart executes them again without waiting for a leader. The
+   * record needs no sync, because any leader supplies the same fact.
+   */
+  committed: { readonly index: number };
 }>({
   'hard-state': struct({ term: u53, vote: nullable(u16) }),
   entries: struct({ previous: u53, entries: entriesCodec }),
@@ -45,6 +50,7 @@ export const recordCodec = union<{
   checkpoint: struct({ last: positionCodec, root: fixed(32, 'root') }),
   fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
   abstains: struct({ abstains: bool }),
+  committed: struct({ index: u53 }),
 });
 
 /** A record in Raft's write-ahead log. */
@@ -62,6 +68,8 @@ export class RaftWal {
   log: RaftLog;
   /** Whether this replica lost its log and has not rejoined yet. */
   abstains = false;
+  /** The index of the last entry that is known to be committed. */
+  committed = 0;
   /** The last checkpoint whose state is durable, or null. */
   checkpoint: RaftCheckpoint | null = null;
   /** The later checkpoints whose state was requested. */
@@ -70,7 +78,7 @@ export class RaftWal {
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
     records: readonly Uint8Array[],
-    private readonly persist: (record: Uint8Array) => void,
+    private readonly persist: (record: Uint8Array, mustSync: boolean) => void,
     /** The index after which the first entry is appended. */
     readonly base = 0,
   ) {
@@ -91,6 +99,11 @@ export class RaftWal {
   /** Persists the beginning or the end of an abstention. */
   setAbstains(abstains: boolean): void {
     if (abstains !== this.abstains) this.#write({ type: 'abstains', abstains });
+  }
+
+  /** Records a higher commit index. */
+  setCommitted(index: number): void {
+    if (index > this.committed) this.#write({ type: 'committed', index });
   }
 
   /** Replaces all entries after `previous` with these. */
@@ -131,12 +144,13 @@ export class RaftWal {
     }
     if (this.abstains) records.push({ type: 'abstains', abstains: true });
     if (checkpoint) records.push({ type: 'checkpoint', ...checkpoint });
+    records.push({ type: 'committed', index: this.committed });
     for (const requested of this.#fetching) records.push({ type: 'fetching', ...requested });
     return records.map((record) => encode(recordCodec, record));
   }
 
   #write(record: RaftRecord): void {
-    this.persist(encode(recordCodec, record));
+    this.persist(encode(recordCodec, record), record.type !== 'committed');
     this.#apply(record);
   }
 
@@ -163,6 +177,10 @@ export class RaftWal {
         return null;
       case 'abstains':
         this.abstains = record.abstains;
+        return null;
+      case 'committed':
+        if (record.index > log.last.index) return 'the commit index is beyond the log';
+        this.committed = record.index;
         return null;
       case 'fetching':
         this.#fetching.push({ last: record.last, root: record.root });

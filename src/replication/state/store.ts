@@ -18,13 +18,13 @@ export interface OperationStore {
    */
   names(from: string, to: string, limit: number): readonly string[];
   /**
-   * Applies the changes atomically; a null value deletes its name. They are durable when the call returns. If
-   * it throws, or the process dies during it, nothing has changed.
+   * Applies the changes atomically; a null value deletes its name. If it throws, or the process dies during it,
+   * nothing has changed. See {@link ReplicaStore.sync} for when they are durable.
    */
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
 }
 
-/** An append-only log. Each call is one transaction, durable when it returns. */
+/** An append-only log. Each call is one transaction of its store. */
 export interface DurableEntries {
   /** All entries, in order. */
   readonly entries: readonly Uint8Array[];
@@ -43,6 +43,11 @@ export interface ReplicaStore extends OperationStore {
   readonly bytes?: number | undefined;
   /** Returns the log with this name. */
   log(name: string): DurableEntries;
+  /**
+   * Waits until all earlier transactions, on the state and on any log, are durable. Until then a crash may lose
+   * them, but only from the end: if a transaction survives, so do all before it.
+   */
+  sync(): void;
 }
 
 /** The values in one folder, with a lazily sorted list of their names. */
@@ -84,6 +89,8 @@ export class MemoryStore implements ReplicaStore {
     this.#logs.set(name, log);
     return log;
   }
+
+  sync(): void {}
 
   #folder(name: string): Folder {
     const key = name.slice(0, name.indexOf('/') + 1);

@@ -204,7 +204,6 @@ export class EngineRuns {
       random: () => chance.next(),
       checker: null,
       interval: Math.min(CHECKPOINT_ENTRIES, this.workload.operations),
-      delay: 0,
       taskMs: 0,
       crashes: [],
       mayCrash: () => false,

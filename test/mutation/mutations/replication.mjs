@@ -13,8 +13,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/wal.ts',
-        find: 'this.persist(encode(recordCodec, record));',
-        replace: "if (record.type !== 'hard-state') this.persist(encode(recordCodec, record));",
+        find: 'this.persist(encode(recordCodec, record),',
+        replace: "if (record.type !== 'hard-state') this.persist(encode(recordCodec, record),",
       },
     ],
     campaign: 'replication',
@@ -28,8 +28,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/wal.ts',
-        find: 'this.persist(encode(recordCodec, record));',
-        replace: "if (record.type !== 'entries') this.persist(encode(recordCodec, record));",
+        find: 'this.persist(encode(recordCodec, record),',
+        replace: "if (record.type !== 'entries') this.persist(encode(recordCodec, record),",
       },
     ],
     campaign: 'replication',

@@ -50,7 +50,6 @@ export class Cluster {
     const signer = simulatedAuthenticators(this.size)[index]!;
     const factory = linear({
       ...simulatedKeys(this.size),
-      gather: 0,
       sign: (digest) => simulatedVote(signer, digest),
       ...this.options(index),
     });

@@ -5,7 +5,7 @@ import { type Block, digestOf, MAX_BLOCK } from '../../../src/replication/linear
 import { MAX_UNSTABLE } from '../../../src/replication/linear/checkpoints.js';
 import { LINEAR_ALLOWANCES } from '../../../src/replication/linear/context.js';
 import { verifyLinearProof } from '../../../src/replication/linear/evidence.js';
-import { GATHER_TIMER, MAX_BUFFERED } from '../../../src/replication/linear/linear.js';
+import { MAX_BUFFERED } from '../../../src/replication/linear/linear.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/view-synchronizer.js';
 import { simulatedKeys } from '../../campaign/replication/linear/keys.js';
 import { Cluster, type Sent } from './cluster.js';
@@ -54,17 +54,14 @@ describe('what a block costs', () => {
     expect(checks).toBe(2 * 15);
   });
 
-  it('is shared by as many payloads as the last one had, if they come soon', () => {
-    const cluster = new Cluster(4, () => ({ gather: 10 }));
+  it('is shared by the payloads that came while the last one was decided, and waits for no others', () => {
+    const cluster = new Cluster();
     cluster.propose(0, 1, 2, 3);
-    for (const value of [4, 5, 6]) cluster.propose(0, value);
-    expect(cluster.order(1)).toHaveLength(5);
-    for (let i = 0; i < 5; i++) cluster.all({ type: 'timer', id: GATHER_TIMER }, [0]);
-    cluster.propose(0, 7);
+    cluster.propose(0, 4);
     const sizes = cluster.sent.flatMap(({ to, message }) =>
       to === 1 && message.type === 'proposal' ? [message.block.payloads.length] : [],
     );
-    expect(sizes).toEqual([1, 2, 2, 1, 1]);
+    expect(sizes).toEqual([1, 2, 1]);
   });
 
   it('is no certificate from the leader where votes go to all', () => {

@@ -10,22 +10,32 @@ import { ScriptedEngine } from '../scripted-engine.js';
 import { Harness, many, one } from './harness.js';
 
 describe('a replica that leads', () => {
-  it('proposes a full entry at once, others after the delay, and answers who waits', () => {
-    const harness = new Harness().submit(one(1), one(2));
-    expect(harness.engine.proposed).toEqual([]);
-    harness.timer('log/delay');
-    expect(harness.engine.proposed.map((payload) => decodeEntry(payload).length)).toEqual([2]);
-    expect(harness.answers).toEqual(['executed', 'executed']);
-    harness.submit(many(3, 60), many(4, 60));
-    expect(harness.engine.proposed.map((payload) => decodeEntry(payload).length)).toEqual([2, 1]);
-    expect(harness.replica.status.pending).toEqual({ batches: 1, ready: 60, entries: 0 });
+  it('proposes at once when idle, and only full entries while another is in flight', () => {
+    const harness = new Harness().submit(one(1));
+    const sizes = () => harness.engine.proposed.map((payload) => decodeEntry(payload).length);
+    expect([sizes(), harness.answers]).toEqual([[1], ['executed']]);
+    harness.engine.commits = false;
+    harness.engine.status = { ...harness.engine.status, last: 2 };
+    harness.submit(one(2), one(3));
+    expect(sizes()).toEqual([1]);
+    harness.submit(many(4, 60), many(5, 60));
+    expect(sizes()).toEqual([1, 3]);
+    expect(harness.replica.status.pending).toEqual({ batches: 4, ready: 60, entries: 0 });
+    harness.engine.commit(harness.engine.proposed[1]!);
+    harness.timer('engine');
+    expect(sizes()).toEqual([1, 3, 1]);
   });
 
   it('proposes batches without operations too, and no more of them than an entry holds', () => {
-    expect(new Harness().submit(signed([])).timer('log/delay').answers).toEqual(['executed']);
+    expect(new Harness().submit(signed([])).answers).toEqual(['executed']);
     const empty = Array.from({ length: 120 }, (_, i) => signed([], { bank: i % 2, number: 1 + (i >> 1) }));
-    const { engine } = new Harness().submit(...empty).timer('log/delay');
-    expect(engine.proposed.map((payload) => decodeEntry(payload).length)).toEqual([100, 20]);
+    const harness = new Harness();
+    harness.engine.status = { ...harness.engine.status, last: 1 };
+    const { engine } = harness.submit(...empty);
+    expect(engine.proposed.map((payload) => decodeEntry(payload).length)).toEqual([
+      100,
+      ...Array(20).fill(1),
+    ]);
   });
 
   it('waits for a batch that another replica relays, unless its bank did not sign it', () => {
@@ -43,13 +53,13 @@ describe('a replica that leads', () => {
     for (let number = 1; number <= 30; number++) harness.submit(one(number, 1));
     harness.submit(one(1, 3), one(1, 0));
     harness.engine.status = { ...harness.engine.status, accepts: true };
-    harness.timer('log/delay');
+    harness.timer('engine');
     const banks = decodeEntry(harness.engine.proposed[0]!).map(({ batch }) => batch.bank);
     expect(banks.slice(0, 4)).toEqual([0, 1, 3, 1]);
   });
 
   it('does not propose what was executed before', () => {
-    const harness = new Harness().submit(one(1)).timer('log/delay').submit(one(1));
+    const harness = new Harness().submit(one(1)).submit(one(1));
     expect(harness.engine.proposed).toHaveLength(1);
     expect(harness.pending).toBe(0);
   });
@@ -57,17 +67,17 @@ describe('a replica that leads', () => {
   it('proposes again what it proposed in a view that is over', () => {
     const harness = new Harness();
     harness.engine.commits = false;
-    harness.submit(one(1)).timer('log/delay').timer('log/delay');
+    harness.submit(one(1));
     expect(harness.engine.proposed).toHaveLength(1);
     harness.engine.says({ type: 'leader', view: 2, leader: 0 });
-    harness.timer('engine').timer('log/delay');
+    harness.timer('engine');
     expect(harness.engine.proposed).toHaveLength(2);
   });
 
   it('proposes no more while its store is far behind', () => {
     const engine = new ScriptedEngine();
     const rules = { machine: PAYMENT_MACHINE, roles: null, authenticator: AUTHENTICATORS[0]! };
-    const fixed = { index: 0, replicas: 4, log: [], random: () => 0, delay: 0 };
+    const fixed = { index: 0, replicas: 4, log: [], random: () => 0 };
     const replica = new Replica({ ...fixed, ...rules, executor: executorOn(), engine });
     replica.step({ type: 'start' });
     for (let number = 1; number <= 50; number++) {

@@ -83,7 +83,7 @@ const meetsGoal = ({ syncs, timers }: SingleCost): boolean => syncs <= 3 && time
 
 /** Returns the paragraphs of the comparison, or null after explaining why it cannot run here. */
 export async function compareWithEtcd(): Promise<string[] | null> {
-  const program = process.env['ETCD'] ?? 'etcd';
+  const program = process.env.ETCD ?? 'etcd';
   const version = /etcd Version: (\S+)/.exec(
     spawnSync(program, ['--version'], { encoding: 'utf8' }).stdout ?? '',
   )?.[1];

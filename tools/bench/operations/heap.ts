@@ -1,5 +1,4 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -8,17 +7,16 @@ import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { BATCH_SIZE, type EngineName, MemoryStore, replicaSetup } from '../../../src/replication/index.js';
+import { BATCH_SIZE, type EngineName, replicaSetup } from '../../../src/replication/index.js';
 import { dryRunConsortium, paymentsOf } from '../../../src/sim/comparison/workload.js';
 import { PAYMENT_MACHINE } from '../../../src/sim/replication/payments.js';
 
-// Runs one measurement in its own process and prints it as JSON: node --expose-gc job.js memory|sqlite|heap
-// ENGINE
-const [job, engine] = process.argv.slice(2) as [string, EngineName];
+// Measures the heap of seven banks in this process, and prints it as JSON: node --expose-gc heap.js ENGINE
+const engine = process.argv[2] as EngineName;
 const BATCHES_IN_FLIGHT = 16;
 
 const suite = defaultSuite(await loadBls());
-const { manifest, secrets } = dryRunConsortium(job === 'heap' ? 7 : 4, suite);
+const { manifest, secrets } = dryRunConsortium(7, suite);
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 const transports = localTransports(manifest.size);
@@ -34,7 +32,7 @@ const hosts = await Promise.all(
       ...replicaSetup(engine, { manifest, suite, index, secrets: own }),
       machine: PAYMENT_MACHINE,
       clock,
-      store: job === 'memory' ? new MemoryStore() : await SqliteStore.open(join(folder, `${index}.db`)),
+      store: await SqliteStore.open(join(folder, `${index}.db`)),
       transport: transports[index]!,
       onFailure: (failure) => {
         throw failure;
@@ -64,47 +62,7 @@ async function memoryAfter(operations: number): Promise<NodeJS.MemoryUsage> {
   return process.memoryUsage();
 }
 
-/**
- * Profiles a run. Returns the share of samples by the folder of the innermost function in `src/`, which
- * includes its calls to other packages.
- */
-async function profile(): Promise<Record<string, number>> {
-  const session = new Session();
-  session.connect();
-  await session.post('Profiler.enable');
-  await session.post('Profiler.start');
-  await flow(10_000);
-  const { nodes } = (await session.post('Profiler.stop')).profile;
-  const busy = nodes.filter(({ callFrame }) => callFrame.functionName !== '(idle)');
-  const all = busy.reduce((sum, { hitCount = 0 }) => sum + hitCount, 0);
-  const callers = new Map<number, string>();
-  const shares: Record<string, number> = {};
-  for (const { id, callFrame, children = [], hitCount = 0 } of busy) {
-    const own = /(?<!node_modules.*)\/src\/(\w+\/\w+)\//.exec(callFrame.url)?.[1];
-    const source = own ?? callers.get(id) ?? 'runtime and collection';
-    for (const child of children) callers.set(child, source);
-    shares[source] = (shares[source] ?? 0) + hitCount / all;
-  }
-  return shares;
-}
-
-async function speed(): Promise<object> {
-  const operations = 20_000;
-  await flow(10_000);
-  const usage = process.cpuUsage();
-  const start = performance.now();
-  await flow(operations);
-  const { user, system } = process.cpuUsage(usage);
-  return {
-    perCore: (1e6 * operations) / (user + system),
-    perSecond: (1e3 * operations) / (performance.now() - start),
-    profile: job === 'memory' ? await profile() : {},
-  };
-}
-
 while (hosts.some(({ status }) => status.leader === null)) await setTimeout(5);
 slowness = 30;
-console.log(
-  JSON.stringify(job === 'heap' ? [await memoryAfter(20_000), await memoryAfter(80_000)] : await speed()),
-);
+console.log(JSON.stringify([await memoryAfter(20_000), await memoryAfter(80_000)]));
 for (const host of hosts) await host.close();
