@@ -11,7 +11,6 @@ const banks = await Promise.all(
       machine,
       transport,
       store: new MemoryStore(), // in production: `await SqliteStore.open(file)` from concordat/sqlite
-      interval: 1, // a checkpoint after every entry, so that the audit log can be exported at once
     }),
   ),
 );
@@ -24,7 +23,9 @@ for (const batch of [
   console.log(outcomes.map(({ type, code }) => (type === 'failed' ? `failed (${code})` : type)).join(', '));
 }
 
-await until(() => banks.every(({ status }) => status.stable >= banks[1].status.applied));
+// An audit export ends at a stable checkpoint, which a quiet log makes only on request.
+await banks[1].checkpoint();
+await until(() => banks.every(({ status }) => status.applied >= banks[1].status.applied));
 for (const [i, { state }] of banks.entries())
   console.log(
     `${manifest.banks[i].id}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,

@@ -80,6 +80,8 @@ export class ReplicaHost {
     const host = new ReplicaHost(options);
     host.#enqueue({ type: 'start' });
     await host.#listen(options);
+    // The first step replays the log, so that the caller reads the state as it was before the restart.
+    host.#step();
     return host;
   }
 
@@ -111,12 +113,26 @@ export class ReplicaHost {
 
   /**
    * Exports the signed audit log from entry `from` up to the last stable checkpoint, for `concordat verify`.
+   * Call {@link ReplicaHost.checkpoint} first to include the latest operations.
    * @throws `AuditExportError`, `AuditError`
    */
   exportAudit(from = 0): AuditDocument {
     // The proof of the checkpoint that `status` reports as stable may still wait to be stored.
     this.#step();
     return this.#hosted.exportAudit(from);
+  }
+
+  /**
+   * Waits until a stable checkpoint covers every entry that this replica has executed, and has one made if
+   * necessary. A quiet log may otherwise take long to reach its next checkpoint.
+   * @throws `SubmissionError` if the replica stops first
+   */
+  async checkpoint(): Promise<void> {
+    await new Promise((resolve, reject) => {
+      const ticket = this.#nextTicket++;
+      this.#waiters.set(ticket, { resolve, reject });
+      this.#enqueue({ type: 'checkpoint', ticket });
+    });
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */

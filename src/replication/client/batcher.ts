@@ -62,6 +62,16 @@ export class Batcher {
     return part;
   }
 
+  /** Queues a batch without operations, unless one is queued already, and returns its only part. */
+  addEmpty(): BatchPart {
+    const queued = this.#batches.find(({ operations }) => operations.length === 0);
+    if (queued) return queued.parts[0]!;
+    const part = { from: 0, to: 0, key: undefined, tickets: [] };
+    this.#batches.push({ parts: [part], operations: [], atomic: false });
+    this.#filling = null;
+    return part;
+  }
+
   /** Puts a batch back at the front of the queue. */
   requeue(batch: BatchContents): void {
     this.#batches.unshift(batch);

@@ -234,6 +234,11 @@ export class Client {
     if (keyed) this.#pending.set(keyed.key, { digest: keyed.digest, part });
   }
 
+  /** Queues an empty batch, which makes all replicas take a checkpoint. */
+  submitEmpty(ticket: number): void {
+    this.#batcher.addEmpty().tickets.push(ticket);
+  }
+
   /** Answers a call from the first execution under its key. Returns false if the state has none. */
   #answerFromState(ticket: number, key: string, digest: Uint8Array): boolean {
     const record = this.options.records.keyRecord(this.options.bank, key);

@@ -78,6 +78,8 @@ export type HostInput =
   | { readonly type: 'reconfigure'; readonly ticket: number; readonly successor: Successor }
   /** Submits operations for this bank. Exactly one `answered` or `rejected` output carries the ticket. */
   | ({ readonly type: 'submit'; readonly ticket: number } & Submission)
+  /** Asks for a stable checkpoint of all entries executed so far. The ticket is answered without outcomes. */
+  | { readonly type: 'checkpoint'; readonly ticket: number }
   /** Performs the executor's tasks from earlier steps. It is due whenever {@link HostedReplica.hasWork}. */
   | { readonly type: 'work' }
   /** Stops the replica. Durable work resumes when it is created again on the same store. */
@@ -132,12 +134,14 @@ export class HostedReplica {
   readonly #client: Client;
   readonly #log: SharedLog;
   readonly #outbox = new Outbox<HostOutput>();
-  /** The tasks of this step. They must wait until its log entries are durable. */
+  /** The tasks of this step. They must wait until its log entries are written. */
   readonly #newTasks: ExecutorTask[] = [];
   /** The tasks of earlier steps. */
   readonly #dueTasks: ExecutorTask[] = [];
   /** The tickets of the submissions that wait for a result. */
   readonly #tickets = new Set<number>();
+  /** The tickets of `checkpoint` inputs, each with the entry that a stable checkpoint must cover. */
+  readonly #checkpointTickets = new Map<number, number>();
   /** The replica's timers, which a reconfiguration cancels. */
   readonly #replicaTimers = new Set<string>();
   /** The ticket of the `reconfigure` input that waits for its result. */
@@ -191,10 +195,12 @@ export class HostedReplica {
         // One replica alone cannot replace a leader that censors it, so the others must wait for the batch too.
         const { index, replicas } = this.options;
         const relay = frameLogMessage({ type: 'relay', batch });
-        for (let to = 0; to < replicas; to++) if (to !== index) this.#outbox.send(to, relay);
+        for (let to = 0; to < replicas; to++) if (to !== index) this.#send(to, relay);
       },
       timer: (id, after) => this.#outbox.timer(id, after),
-      resolve: (ticket, outcomes) => this.#answer(ticket, outcomes),
+      resolve: (ticket, outcomes) => {
+        if (!this.#checkpointTickets.has(ticket)) this.#answer(ticket, outcomes);
+      },
       reject: (ticket, error) => {
         if (ticket === CONSENT_TICKET) this.#reconfigurer.onConsentRefused();
         this.#reject(ticket, error);
@@ -259,7 +265,7 @@ export class HostedReplica {
   }
 
   /**
-   * Handles inputs that arrived together, and makes their log entries durable in one write before it returns.
+   * Handles inputs that arrived together, with at most one write to the log and one sync before it returns.
    * It never throws. After a failure it is unknown what is durable, so the replica stops and sends nothing.
    */
   step(inputs: readonly HostInput[]): HostEffects {
@@ -292,6 +298,7 @@ export class HostedReplica {
     switch (input.type) {
       case 'start':
         this.#stepReplica(input);
+        this.#replay();
         this.#client.start();
         this.#reconfigurer.start();
         this.#isStarted = true;
@@ -303,6 +310,11 @@ export class HostedReplica {
             submissionError({ code: 'SUBMISSION_REFUSED', reason: 'reserved-kind' }),
           );
         else this.#client.submit(input.ticket, input);
+        break;
+      case 'checkpoint':
+        this.#checkpointTickets.set(input.ticket, Math.max(1, this.#executor.applied));
+        this.#settleCheckpoints();
+        if (this.#checkpointTickets.has(input.ticket)) this.#client.submitEmpty(input.ticket);
         break;
       case 'message':
         if (!this.#reconfigurer.intercept(input.from, input.bytes, input.manifest)) this.#stepReplica(input);
@@ -325,6 +337,23 @@ export class HostedReplica {
         throw input.failure;
       default:
         this.#stepReplica(input);
+    }
+  }
+
+  /**
+   * Executes the entries that the engine has delivered again from its log. The store holds only the last
+   * checkpoint, and nobody must read or submit against a state that is older than before the restart.
+   */
+  #replay(): void {
+    for (const task of this.#newTasks.splice(0)) this.#perform(task);
+  }
+
+  /** Answers the `checkpoint` inputs whose entries a stable checkpoint covers. */
+  #settleCheckpoints(): void {
+    for (const [ticket, index] of this.#checkpointTickets) {
+      if ((this.#executor.stable?.index ?? 0) < index) continue;
+      this.#checkpointTickets.delete(ticket);
+      this.#answer(ticket, []);
     }
   }
 
@@ -396,6 +425,11 @@ export class HostedReplica {
       this.#reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: 'removed' }));
   }
 
+  #send(to: number, bytes: Uint8Array): void {
+    this.#log.onSend();
+    this.#outbox.send(to, bytes);
+  }
+
   #answer(ticket: number, outcomes: readonly OperationOutcome[]): void {
     if (this.#tickets.delete(ticket)) this.#outbox.output({ type: 'answered', ticket, outcomes });
   }
@@ -425,6 +459,7 @@ export class HostedReplica {
         finals: this.#reconfigurer.entries,
       });
     else this.#log.commit();
+    this.#log.sync();
     this.#shouldCompact = false;
     for (const task of this.#newTasks.splice(0)) this.#dueTasks.push(task);
   }
@@ -432,6 +467,7 @@ export class HostedReplica {
   #perform(task: ExecutorTask): void {
     const answer = this.executor.perform(task);
     this.#outbox.output({ type: 'performed', answer });
+    if (answer.type === 'released') this.#settleCheckpoints();
     if (answer.type === 'restored') this.#client.onStateReplaced();
     if (answer.type === 'executed')
       for (const result of answer.results)
@@ -440,9 +476,10 @@ export class HostedReplica {
   }
 
   #stepReplica(input: ReplicaInput): void {
-    const { persist, send, timers, output } = this.#replica.step(input);
+    const { persist, mustSync, send, timers, output } = this.#replica.step(input);
     this.#log.add('replica', persist);
-    for (const { to, bytes } of send) this.#outbox.send(to, bytes);
+    if (mustSync) this.#log.requireSync();
+    for (const { to, bytes } of send) this.#send(to, bytes);
     for (const { id, after } of timers) {
       this.#replicaTimers.add(id);
       this.#outbox.timer(id, after);

@@ -14,7 +14,10 @@ const tagged = (writer: Writer, entry: Uint8Array): Uint8Array =>
  */
 export class SharedLog {
   #unwritten: Uint8Array[] = [];
+  /** Whether the current step must end with a sync. */
   #mustSync = false;
+  /** Whether the client has entries that are not synced. */
+  #hasClientEntries = false;
   readonly #log: DurableEntries;
 
   constructor(private readonly store: ReplicaStore) {
@@ -34,12 +37,9 @@ export class SharedLog {
     return entries;
   }
 
-  /**
-   * Queues entries for the next {@link commit}.
-   * @param mustSync whether the next {@link sync} has to wait for the disk
-   */
-  add(writer: Writer, entries: readonly Uint8Array[], mustSync = entries.length > 0): void {
-    this.#mustSync ||= mustSync;
+  /** Queues entries for the next {@link commit}. */
+  add(writer: Writer, entries: readonly Uint8Array[]): void {
+    this.#hasClientEntries ||= writer === 'client';
     for (const entry of entries) this.#unwritten.push(tagged(writer, entry));
   }
 
@@ -48,10 +48,25 @@ export class SharedLog {
     if (this.#unwritten.length > 0) this.#log.append(this.#unwritten.splice(0));
   }
 
-  /** Makes all writes to the store durable, if any of them needs it. */
+  /** Demands that the current step end with a sync. */
+  requireSync(): void {
+    this.#mustSync = true;
+  }
+
+  /**
+   * Notes that the current step sends a message. The client's entries need a sync only then, because a batch binds
+   * its bank only once it leaves. A leader's batch thus shares the sync of its proposal.
+   */
+  onSend(): void {
+    this.#mustSync ||= this.#hasClientEntries;
+  }
+
+  /** Ends a step. Makes all writes to the store durable, if the step needs that. */
   sync(): void {
-    if (this.#mustSync) this.store.sync();
+    if (!this.#mustSync) return;
+    this.store.sync();
     this.#mustSync = false;
+    this.#hasClientEntries = false;
   }
 
   /** Replaces the written and the queued entries by shorter equivalents, in one write. */

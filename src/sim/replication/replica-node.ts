@@ -16,6 +16,7 @@ import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import type { ReplicationChecker } from './checker.js';
 import type { EngineChecker } from './engine-checker.js';
 import { PAYMENT_MACHINE } from './payments.js';
+import { WriteCache } from './write-cache.js';
 
 /** The options of a {@link ReplicaNode}. */
 export interface ReplicaNodeOptions
@@ -113,9 +114,9 @@ export class ReplicaNode extends Host {
     return this.#enqueue({ ...submission, type: 'submit', ticket });
   }
 
-  #emptyStore(): MemoryStore {
+  #emptyStore(): WriteCache {
     const { log } = this;
-    return new SimulatedStore({
+    const disk = new SimulatedStore({
       get entries() {
         return log.entries;
       },
@@ -127,6 +128,7 @@ export class ReplicaNode extends Host {
         if (this.#crash?.during !== 'persist' || this.#crash.share >= 0.5) log.replace(entries);
       },
     });
+    return new WriteCache(disk, () => this.#crash?.during !== 'persist');
   }
 
   #enqueue(input: HostInput): NodeEffects {
@@ -155,6 +157,10 @@ export class ReplicaNode extends Host {
       for (const event of this.#hosted.step([{ type: 'close' }]).output) this.#onOutput(event);
     for (const onResult of this.#callers.values()) onResult({ type: 'crashed' });
     this.#callers.clear();
+    // Two crashes in three are power failures, which lose some or all of the writes since the last sync.
+    this.#crash = undefined;
+    const { random } = this.options;
+    this.#store.losePower([0, 1, random()][Math.floor(3 * random())]!);
     if (disk === 'lost') this.#store = this.#emptyStore();
     return this.flush();
   }
