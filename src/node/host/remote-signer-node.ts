@@ -12,6 +12,8 @@ import type { Health } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import { completeOperation, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
+import type { ScanOptions } from '../../replication/operations/state-machine.js';
+import type { StateItem } from '../../replication/state/node.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
@@ -173,6 +175,19 @@ export class RemoteSignerNode {
   /** Returns the value under a key in the replica's state, as of the last executed entry. */
   get(key: string): Promise<Uint8Array | null> {
     return this.#replica({ type: 'get', key });
+  }
+
+  /** Like `StateReader.scan`, on the replica's state as of the last executed entry. */
+  scan(
+    prefix: string,
+    { after = '', limit = Number.MAX_SAFE_INTEGER }: ScanOptions = {},
+  ): Promise<readonly StateItem[]> {
+    return this.#replica({ type: 'scan', prefix, after, limit });
+  }
+
+  /** Like `ReplicaHost.checkpoint`. */
+  checkpoint(): Promise<void> {
+    return this.#replica({ type: 'checkpoint' });
   }
 
   /** Like `ReplicaHost.status`. */

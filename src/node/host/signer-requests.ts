@@ -89,6 +89,8 @@ export const replicaRequestCodec = union<{
   metrics: object;
   health: object;
   audit: { readonly from: number };
+  scan: { readonly prefix: string; readonly after: string; readonly limit: number };
+  checkpoint: object;
 }>({
   status: struct({}),
   submit: struct({
@@ -101,6 +103,8 @@ export const replicaRequestCodec = union<{
   metrics: struct({}),
   health: struct({}),
   audit: struct({ from: u53 }),
+  scan: struct({ prefix: text(1 << 12, 'prefix'), after: text(1 << 12, 'after'), limit: u53 }),
+  checkpoint: struct({}),
 });
 
 /** A vote that a host asks its signer to cast. */

@@ -70,6 +70,8 @@ export function replicaService(
         if (request.type === 'health') return host.health;
         if (request.type === 'audit') return host.exportAudit(request.from);
         if (request.type === 'outcome') return host.outcomeOf(request.key);
+        if (request.type === 'checkpoint') return host.checkpoint();
+        if (request.type === 'scan') return host.state.scan(request.prefix, request);
         if (request.type === 'get') return host.state.get(request.key);
         if (!request.operations.every((each) => options.permit(each) === true))
           throw signerError(

@@ -18,7 +18,7 @@ describe('behind a signer', () => {
         const services = [
           replicaService((context) => ({
             ...replicaSetup(name, context),
-            interval: 1,
+
             store: stores[context.index]!,
             machine: PAYMENT_MACHINE,
             permit: ({ kind }) => kind === 'tally',
@@ -36,7 +36,8 @@ describe('behind a signer', () => {
         const backup = ['replica', 'position'].map((log) => [log, stores[2]!.log(log).entries] as const);
         expect(await submit(2)).toMatchObject([{ type: 'done' }]);
         expect(await world.hosts[1]!.metrics()).toContain('# TYPE');
-        await world.run(200);
+        await world.until(world.hosts[1]!.checkpoint());
+        expect(await world.hosts[1]!.scan('tally/', { limit: 5 })).toMatchObject([{ key: 'tally/x' }]);
         expect(
           verifyAuditDocument(await world.hosts[1]!.exportAudit(), fixture.manifest, fixture.suite),
         ).toMatchObject({ certified: true, complete: true });

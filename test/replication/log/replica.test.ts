@@ -43,6 +43,7 @@ describe('a replica that leads', () => {
       type: 'relay',
       batch: { ...one(1), signature: new Uint8Array(64) },
     });
+    harness.engine.commits = false;
     expect(harness.waiting).toBeUndefined();
     expect(harness.hear(1, { type: 'relay', batch: one(1) }).waiting).toBeInstanceOf(Uint8Array);
   });
@@ -155,7 +156,9 @@ describe('what may be put into the order', () => {
   });
 
   it('is no more than a window ahead, so that one bank cannot give each replica other batches to wait for', () => {
-    const harness = new Harness().submit(one(BATCH_WINDOW), one(BATCH_WINDOW + 1));
+    const harness = new Harness();
+    harness.engine.commits = false;
+    harness.submit(one(BATCH_WINDOW), one(BATCH_WINDOW + 1));
     expect(harness.replica.status.pending.batches).toBe(1);
   });
 
