@@ -85,6 +85,7 @@ export { Simulation } from './hosts/simulation.js';
 export type {
   OprfCrashPoint,
   Outage,
+  PlannedRun,
   SimulatedOprfOptions,
   SimulationOptions,
 } from './hosts/simulation-options.js';

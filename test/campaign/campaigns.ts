@@ -50,6 +50,8 @@ async function epochs(): Promise<Campaign<Scenario>> {
         'a history sync': verdict.caughtUp > 0,
         'a reconfiguration': verdict.reconfigured,
         'disputed keys': verdict.disputed,
+        'a seal of a later run': verdict.laterRun,
+        'a locked value of an earlier run': verdict.earlierRun,
         ...(oprf.length > 0 && privateCoverage),
       };
       return { ...verdict, coverage };
@@ -60,6 +62,8 @@ async function epochs(): Promise<Campaign<Scenario>> {
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'disputed keys': 0.2,
+      'a seal of a later run': 0.05,
+      'a locked value of an earlier run': 0.01,
       'a crash in an OPRF round': 0.2,
       'an exhausted budget': 0.15,
       'an OPRF server proven faulty': 0.15,

@@ -41,6 +41,8 @@ export function shrink<S>(
 export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   const { byzantine, records } = scenario;
   if (scenario.reconfiguration) yield without(scenario, 'reconfiguration');
+  if (scenario.runs) yield without(scenario, 'runs');
+  if (scenario.undecidedViews) yield without(scenario, 'undecidedViews');
   if (scenario.outages) yield without(scenario, 'outages');
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
@@ -92,6 +94,8 @@ function without(
   scenario: Scenario,
   part:
     | 'reconfiguration'
+    | 'runs'
+    | 'undecidedViews'
     | 'outages'
     | 'firstLeader'
     | 'farLinks'

@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/model.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, oprf-key, holder-threshold, slices
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, oprf-key, holder-threshold, slices
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -16,6 +16,7 @@ import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
+import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { withChange, withoutRule } from './traces.js';
@@ -115,6 +116,23 @@ const parts: Record<string, () => void> = {
       report(`inclusion without: ${change.name}`, () => {
         const { states, text } = withChange(change);
         return { counts: `${states} states`, failure: text ? null : 'nothing found' };
+      });
+  },
+
+  runs() {
+    for (const [runs, views] of [
+      [3, 2],
+      [2, 4],
+      [3, 3],
+    ] as const)
+      report(`runs: n = 4, ${runs} runs, ${views} views`, () => {
+        const { states, found } = searchRuns({ runs, views });
+        return { counts: `${states} states`, failure: found };
+      });
+    for (const [name, rules, expected] of RUN_WEAKENINGS)
+      report(`if ${name}`, () => {
+        const { states, found } = searchRuns({ runs: 3, views: 2 }, rules);
+        return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
       });
   },
 

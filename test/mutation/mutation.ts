@@ -62,6 +62,7 @@ export interface ScriptedCampaign {
     | 'oprf-node'
     | 'oprf-protocol'
     | 'overrides'
+    | 'runs'
     | 'signer';
   /** The attack's title, or its beginning. */
   readonly attack: string;

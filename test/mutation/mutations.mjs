@@ -24,6 +24,7 @@ import { pbft } from './mutations/pbft.mjs';
 import { privacy } from './mutations/privacy.mjs';
 import { proofs } from './mutations/proofs.mjs';
 import { replication } from './mutations/replication.mjs';
+import { runs } from './mutations/runs.mjs';
 import { schedule } from './mutations/schedule.mjs';
 import { signer } from './mutations/signer.mjs';
 import { sync } from './mutations/sync.mjs';
@@ -37,6 +38,7 @@ export const mutations = [
   ...certificates,
   ...inclusion,
   ...drafts,
+  ...runs,
   ...dispersal,
   ...disclosure,
   ...privacy,

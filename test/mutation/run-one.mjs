@@ -19,6 +19,7 @@ const SCRIPTED = {
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
   overrides: ['attacks/overrides.ts', 'overrideAttacks'],
+  runs: ['attacks/runs.ts', 'runAttacks'],
 };
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */

@@ -48,6 +48,7 @@ import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusio
 import { forgeVrf, forkSchedule, grindSchedule, swapJustification } from './strategies/leader-election.js';
 import { crash, delay, selectiveSend, silent } from './strategies/omission.js';
 import { badServer, budgetThief, falseOprfElement, oldKey } from './strategies/oprf.js';
+import { staleRun } from './strategies/runs.js';
 import { falseRowCommitment, forgeProof, forgeStats, withholdProof } from './strategies/statistics.js';
 import { drip, falseHistory } from './strategies/sync.js';
 
@@ -119,6 +120,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       falseRowCommitment,
       withholdProof,
       ...OPRF_ADVERSARIES,
+      staleRun,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );

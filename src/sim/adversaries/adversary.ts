@@ -41,7 +41,7 @@ export interface AttackContext {
   readonly bank: Bank;
   /** The bank's index in the manifest. */
   readonly index: number;
-  /** The bank's dataset in this epoch, including any falsified records. */
+  /** The bank's dataset in the run that it is in, including any falsified records. */
   readonly dataset: Dataset;
   /** The consortium's manifest. */
   readonly manifest: Manifest;

@@ -29,7 +29,7 @@ export interface BankNodeOptions {
   readonly keepEpochs?: number | undefined;
   /** The dataset of the first epoch. */
   readonly dataset: Dataset;
-  /** Whether the bank takes no part in the first epoch. */
+  /** Whether the bank does not start the first epoch by itself. */
   readonly sitsOut?: boolean;
   readonly adversary: Adversary | null;
   /** Computes the result when the core requests it. */
@@ -43,6 +43,8 @@ export interface BankNodeOptions {
   > | null;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
+  /** Called before the bank is told to start a run. */
+  readonly onStart?: (epoch: number, run: number) => void;
   /** Called after a crash. `torn` is whether it left a partly written entry in the log. */
   readonly onCrash: (crash: CrashPoint, torn: boolean) => void;
 }
@@ -50,8 +52,8 @@ export interface BankNodeOptions {
 /** The simulated host of one bank. It starts the bank's epochs, answers its requests, and applies its adversary if it has one. */
 export class BankNode extends Host {
   readonly #store: SimulatedStore;
-  /** The dataset of each epoch in which the bank is to take part. */
-  readonly #datasets = new Map<number, Dataset>();
+  /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
+  readonly #latest = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
   readonly #attackMemory = new Map<string, unknown>();
   readonly #read: (bytes: Uint8Array) => Message | null;
   /** The adversary's replacement for the bank's core, if any. */
@@ -59,6 +61,8 @@ export class BankNode extends Host {
   #bank: Bank;
   /** The last epoch that the bank was told to start. */
   #started: number;
+  /** The last run of that epoch that the bank was told to start. */
+  #startedRun = 0;
   #dataset: Dataset;
   /** The number of inputs that the adversary has seen. */
   #attackSteps = 0;
@@ -86,17 +90,20 @@ export class BankNode extends Host {
     return this.startEpoch(this.options.chain.epoch, this.options.dataset);
   }
 
-  /** Starts an epoch with this dataset as soon as the earlier epochs are sealed. */
-  startEpoch(epoch: number, dataset: Dataset): NodeEffects {
-    this.provideDataset(epoch, dataset);
+  /** Starts an epoch with this dataset as soon as the earlier epochs are sealed, or moves it to a later run. */
+  startEpoch(epoch: number, dataset: Dataset, run = 0): NodeEffects {
+    const isMove = this.#latest.has(epoch);
+    this.provideDataset(epoch, dataset, run);
     if (!this.#byzantineCore) return this.#run();
+    // The host cannot tell whether a replaced core is still in the epoch, so that core stays in its first run.
+    if (isMove) return NO_EFFECTS;
     this.#dataset = dataset;
-    return this.#run({ type: 'start', dataset });
+    return this.#run({ type: 'start', dataset, run });
   }
 
-  /** Stores the dataset of an epoch without stepping the bank, which may be down. */
-  provideDataset(epoch: number, dataset: Dataset): void {
-    this.#datasets.set(epoch, dataset);
+  /** Stores the dataset of a run without stepping the bank, which may be down. */
+  provideDataset(epoch: number, dataset: Dataset, run = 0): void {
+    if (run >= (this.#latest.get(epoch)?.run ?? 0)) this.#latest.set(epoch, { run, dataset });
   }
 
   /** Makes the bank ask the others for their seals, as a real node does when the start barrier shows a later epoch. */
@@ -122,7 +129,7 @@ export class BankNode extends Host {
     return this.#run({ type: 'timer', id });
   }
 
-  /** Catches up with the other banks, and starts the interrupted epoch again with the same dataset. */
+  /** Catches up with the other banks, and starts the interrupted epoch again with its latest run. */
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
     const { chain } = this.#store;
     this.#bank = this.options.create({ log, chain });
@@ -151,18 +158,21 @@ export class BankNode extends Host {
   }
 
   /**
-   * Returns the input that starts the next epoch, if the bank is ready for it and has its dataset. Returns
-   * null if an adversary has replaced the core, because such a core is started directly.
+   * Returns the input that starts the next epoch or a later run, if the bank is ready and has the dataset.
+   * Returns null if an adversary has replaced the core, because such a core is started directly.
    */
   #dueStart(): Input | null {
     if (this.#byzantineCore || this.#bank.hasAmnesia) return null;
-    if (this.#started >= Math.max(...this.#datasets.keys())) return null;
     const { epoch } = this.#bank.next;
-    const dataset = this.#datasets.get(epoch);
-    if (!dataset || epoch <= this.#started) return null;
+    const latest = this.#latest.get(epoch);
+    if (!latest || epoch < this.#started) return null;
+    if (epoch === this.#started && latest.run <= this.#startedRun) return null;
     this.#started = epoch;
-    this.#dataset = dataset;
-    return { type: 'start', dataset };
+    this.#startedRun = latest.run;
+    this.#dataset = latest.dataset;
+    this.#store.storeRun(latest.run, latest.dataset, this.#bank.neededRuns);
+    this.options.onStart?.(epoch, latest.run);
+    return { type: 'start', ...latest };
   }
 
   /** Reports an output, and returns the inputs with which the host answers it immediately. */
@@ -171,6 +181,8 @@ export class BankNode extends Host {
     switch (output.type) {
       case 'reconcile':
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
+      case 'records-request':
+        return [{ ...output, type: 'stored-records', dataset: this.#store.loadRun(output.run) }];
       case 'history-request':
         return [this.#store.answerHistoryRequest(output.request)];
       case 'prove':
@@ -210,10 +222,13 @@ export class BankNode extends Host {
     const { adversary, tools, now } = this.options;
     if (!adversary || !tools) return null;
     const read = this.#read;
+    const datasetInUse = () => this.#store.loadRun(this.#bank.run) ?? this.#dataset;
     return {
       ...tools,
       bank: this.#bank,
-      dataset: this.#dataset,
+      get dataset() {
+        return datasetInUse();
+      },
       input,
       get received() {
         const message = input.type === 'message' ? read(input.bytes) : null;

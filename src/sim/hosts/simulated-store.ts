@@ -1,4 +1,5 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
@@ -15,6 +16,8 @@ import type { CrashPoint } from './host.js';
  */
 export class SimulatedStore {
   readonly #sealed = new Map<number, Uint8Array>();
+  /** The records of the current epoch's runs, by run. */
+  readonly #runs = new Map<number, Dataset>();
   #chain: ChainState;
   #checkpoints: readonly ChainState[] = [];
   /** The first epoch whose seal is served. Earlier ones were pruned or skipped. */
@@ -45,6 +48,17 @@ export class SimulatedStore {
     else this.log.append(persist);
   }
 
+  /** Stores the records of a run, and drops those of all runs that are not `needed`. */
+  storeRun(run: number, dataset: Dataset, needed: readonly number[]): void {
+    for (const stored of this.#runs.keys()) if (!needed.includes(stored)) this.#runs.delete(stored);
+    this.#runs.set(run, dataset);
+  }
+
+  /** Returns the stored records of a run, if there are any. */
+  loadRun(run: number): Dataset | null {
+    return this.#runs.get(run) ?? null;
+  }
+
   /** Returns the input that answers another bank's request for sealed epochs. */
   answerHistoryRequest(request: HistoryRequest): Input {
     if (request.epoch >= this.#firstAvailable)
@@ -67,6 +81,7 @@ export class SimulatedStore {
   erase(disk: NonNullable<CrashPoint['disk']>): void {
     this.log.replace(disk === 'lost' ? recoveryLog(this.manifest.size) : []);
     this.#sealed.clear();
+    this.#runs.clear();
     this.#firstAvailable = 0;
     this.#checkpoints = [];
     this.#chain = this.initialChain;

@@ -25,6 +25,19 @@ export interface Outage {
   readonly until: number;
 }
 
+/** One run of an epoch: records that the hosts give to their banks, each at its own time. */
+export interface PlannedRun {
+  /** The number of the run. It must be higher than that of the run before it. */
+  readonly run: number;
+  /**
+   * The time within the epoch at which each bank gets the run, in milliseconds, or null if it never does. An
+   * epoch is sure to end only if all banks get its last run.
+   */
+  readonly startsMs: readonly (number | null)[];
+  /** The dataset of each bank; by default those of the epoch. They cannot be set under the private profile. */
+  readonly datasets?: readonly Dataset[];
+}
+
 /** A planned crash of an honest bank's host in each round of OPRF requests before an epoch. */
 export interface OprfCrashPoint {
   /** The index of the bank. */
@@ -107,6 +120,16 @@ export interface SimulationOptions extends ResultRules {
    * Inclusion and timely termination are promised only if the banks start less than Δ apart.
    */
   readonly startsMs?: readonly number[];
+  /**
+   * Returns the runs of an epoch, in place of `startsMs`. If it is set, inclusion and timely termination are
+   * not checked. By default every epoch has only run 0.
+   */
+  readonly runs?: ((epoch: number) => readonly PlannedRun[]) | undefined;
+  /**
+   * @internal Drops all commit votes of this many first views of each epoch, so that values are locked but
+   * not decided. It requires `runs`.
+   */
+  readonly undecidedViews?: number | undefined;
   /**
    * The planned crashes of honest banks. If there are any, inclusion and timely termination are not checked.
    */

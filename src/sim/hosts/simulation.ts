@@ -37,7 +37,7 @@ import { type NodeEffects, observeNode, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { CrashPoint } from './host.js';
 import { OprfRounds } from './oprf-rounds.js';
-import type { SimulationOptions } from './simulation-options.js';
+import type { PlannedRun, SimulationOptions } from './simulation-options.js';
 import { withVoteRoute } from './vote-route.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */
@@ -67,6 +67,8 @@ export class Simulation {
   #epoch: number;
   #crashesEnabled = true;
   #current!: RunningEpoch;
+  /** The planned runs of the current epoch, with the datasets that the banks commit to. */
+  #runs: readonly Required<PlannedRun>[] = [];
   /** The pairs of honest bank and epoch for which the bank has reported the seal. */
   readonly #reportedSeals = new Set<string>();
   /** The reply to the latest call of `signReconfiguration`. */
@@ -122,7 +124,11 @@ export class Simulation {
         slowestMs: () => this.#world?.slowestMs ?? 0,
       },
       timely:
-        isTimely(network) && !options.crashes?.length && !options.outages?.length && !options.oprf?.maySitOut,
+        isTimely(network) &&
+        !options.crashes?.length &&
+        !options.outages?.length &&
+        !options.oprf?.maySitOut &&
+        !options.runs,
     });
     this.#oprfRounds =
       manifest.oprf &&
@@ -167,7 +173,7 @@ export class Simulation {
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,
-        sitsOut: this.#sittingOut.includes(index),
+        sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0,
         adversary,
         reconcile,
         prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
@@ -182,6 +188,7 @@ export class Simulation {
         },
         now: () => this.#world.now,
         onOutput: (from, output) => this.#onOutput(from, output),
+        onStart: (epoch, run) => this.checker.onStart(index, epoch, run),
         onCrash: (crash, torn) => this.#onCrash(crash, torn),
       });
     });
@@ -222,9 +229,11 @@ export class Simulation {
     if (datasets) {
       this.#beginEpoch(datasets);
       this.#world.resetDepths();
-      for (const i of this.#nodes.keys())
-        this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
+      if (this.#runs.length === 0)
+        for (const i of this.#nodes.keys())
+          this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
     }
+    this.#scheduleRuns();
     const { banks, network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
     const began = this.#world.now;
     const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
@@ -292,18 +301,28 @@ export class Simulation {
     return this.#honest().every((bank) => this.#current.finished.has(bank) || this.checker.isExcused(bank));
   }
 
-  /** Starts the epoch at one bank. A bank that returns from an outage first catches up. */
-  #startBank(bank: number): void {
-    const dataset = this.#current.datasets[bank]!;
+  /** Gives each bank the runs of this epoch at their times, unless the epoch is over by then. */
+  #scheduleRuns(): void {
+    const epoch = this.#epoch;
+    for (const { run, startsMs, datasets } of this.#runs)
+      for (const [bank, afterMs] of startsMs.entries()) {
+        const start = () => epoch === this.#epoch && this.#startBank(bank, datasets[bank]!, run);
+        // The delay lets the world start its nodes first.
+        if (afterMs !== null && datasets[bank]) this.#world.after(Math.max(afterMs, 1), start);
+      }
+  }
+
+  /** Starts the epoch or a later run at one bank. A bank that returns from an outage first catches up. */
+  #startBank(bank: number, dataset = this.#current.datasets[bank]!, run = 0): void {
     const node = this.#nodes[bank]!;
     const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
     const place = this.#epoch - this.#firstEpoch;
     if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
-      this.#inject(bank, node.startEpoch(this.#epoch, dataset));
+      this.#inject(bank, node.startEpoch(this.#epoch, dataset, run));
       return;
     }
-    node.provideDataset(this.#epoch, dataset);
+    node.provideDataset(this.#epoch, dataset, run);
     if (outages.some(({ until }) => until === place)) this.#world.restart(bank, 0);
   }
 
@@ -321,10 +340,11 @@ export class Simulation {
     return this.options.banks.map((_, i) => i).filter((i) => !this.options.adversaries.has(i));
   }
 
-  #beginEpoch(datasets: readonly Dataset[]): void {
+  /** Returns the datasets as the adversaries alter them. */
+  #committed(datasets: readonly Dataset[]): readonly Dataset[] {
     const { adversaries } = this.options;
     const sharedRandom = this.#random.fork(`accomplices/${this.#epoch}`);
-    const committed = datasets.map((dataset, index) => {
+    return datasets.map((dataset, index) => {
       const adversary = adversaries.get(index);
       if (!adversary?.records) return dataset;
       const random = this.#random.fork(`records/${this.#epoch}/${index}`);
@@ -338,6 +358,10 @@ export class Simulation {
         ...(this.#oprfRounds && { isPrivate: true }),
       });
     });
+  }
+
+  #beginEpoch(datasets: readonly Dataset[]): void {
+    const committed = this.#committed(datasets);
     const oprf = this.#oprfRounds?.run(
       this.#epoch,
       committed,
@@ -352,6 +376,11 @@ export class Simulation {
       ...(oprf && { datasets: oprf.datasets, oprf: oprf.record }),
       before: this.#world?.traffic ?? null,
       work: this.#work,
+    });
+    this.#runs = (this.options.runs?.(this.#epoch) ?? []).map((planned) => {
+      const own = planned.datasets && this.#committed(planned.datasets);
+      if (own) this.checker.addRun(planned.run, own);
+      return { ...planned, datasets: own ?? this.#current.datasets };
     });
   }
 
@@ -440,7 +469,11 @@ export class Simulation {
     if (!this.options.adversaries.has(index))
       for (const byzantine of this.options.adversaries.keys())
         this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unverifiedBytes(byzantine));
-    return effects;
+    const { undecidedViews } = this.options;
+    if (!undecidedViews) return effects;
+    const isLost = (message: Message | null) =>
+      message?.type === 'vote' && message.phase === 'commit' && message.slot.view < undecidedViews;
+    return { ...effects, send: effects.send.filter(({ bytes }) => !isLost(this.#read(bytes))) };
   }
 }
 

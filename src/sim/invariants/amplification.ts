@@ -103,7 +103,7 @@ const PROOF_CLAIM_BYTES = 1600;
  */
 export class MessageSizeChecker {
   /** The size of the largest committed dataset. */
-  readonly #records: number;
+  #records = 0;
   /** The number of raw records sent, by sender and receiver. */
   readonly #recordsSent = new Map<string, number>();
 
@@ -112,7 +112,12 @@ export class MessageSizeChecker {
     datasets: readonly Dataset[],
     private readonly alarm: Alarm,
   ) {
-    this.#records = Math.max(0, ...datasets.map(({ size }) => size));
+    this.addRun(datasets);
+  }
+
+  /** Adds the datasets of a run of the epoch. */
+  addRun(datasets: readonly Dataset[]): void {
+    this.#records = Math.max(this.#records, ...datasets.map(({ size }) => size));
   }
 
   /** Checks a message that an honest bank sends. */

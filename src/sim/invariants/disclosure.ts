@@ -28,11 +28,21 @@ export class DisclosureChecker {
   /** The key digests (hex) of the records that each honest bank reports as opened to all banks. */
   readonly #opened = new Map<number, Set<string>>();
 
+  /** The datasets of each run of the epoch. */
+  readonly #runs: (readonly Dataset[])[];
+
   constructor(
     private readonly facts: CheckerFacts,
-    private readonly datasets: readonly Dataset[],
+    datasets: readonly Dataset[],
     private readonly alarm: Alarm,
-  ) {}
+  ) {
+    this.#runs = [datasets];
+  }
+
+  /** Adds the datasets of another run, whose records are protected like those of the sealed one. */
+  addRun(datasets: readonly Dataset[]): void {
+    this.#runs.push(datasets);
+  }
 
   /**
    * Records a message that an honest bank sends. `agreed` is whether the sender had seen the inputs agreed.
@@ -92,7 +102,7 @@ export class DisclosureChecker {
     epoch: EpochFacts | null,
     truth: GroundTruth | null,
   ): void {
-    const entry = this.#ownRecord(from, record);
+    const entry = this.#runs.map((datasets) => this.#recordIn(datasets[from]!, record)).find(Boolean);
     if (!entry) return; // not the sender's own record, so none of its data leaked
     const leak = (why: string) => this.#leak(from, `sent ${this.#name(to)} a record ${why}`);
     if (!afterAgreement) leak('before the inputs were agreed');
@@ -118,9 +128,8 @@ export class DisclosureChecker {
     return truth.disclosing.get(toHex(key.row.id))?.includes(inputs.indexOf(bank)) === true;
   }
 
-  /** Returns the bank's own record with these bytes, or undefined if it has none. */
-  #ownRecord(bank: number, sent: Uint8Array): Entry | undefined {
-    const dataset = this.datasets[bank]!;
+  /** Returns a dataset's record with these bytes, or undefined if it has none. */
+  #recordIn(dataset: Dataset, sent: Uint8Array): Entry | undefined {
     // Under the private profile, two 32-byte OPRF elements follow the record.
     const record = dataset.oprf ? sent.subarray(0, -64) : sent;
     const values = unlessRefused(() => decodeRecord(this.facts.schema, record));

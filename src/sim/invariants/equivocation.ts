@@ -48,7 +48,12 @@ export function signaturesIn(message: Message): SentSignature[] {
     case 'commitment': {
       const { sketch, commitment } = message;
       return [
-        signed(commitment.epoch, 'commitment', '', commitment.signature),
+        signed(
+          commitment.epoch,
+          'commitment',
+          commitment.run ? `run ${commitment.run}` : '',
+          commitment.signature,
+        ),
         signed(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
       ];
     }

@@ -22,6 +22,7 @@ import { DisclosureChecker } from './disclosure.js';
 import { checkCheckpoint, checkPenalties, penaltiesInEpoch } from './disclosure-penalty.js';
 import { EquivocationChecker } from './equivocation.js';
 import { type CheckerFacts, nameKey } from './facts.js';
+import { FreshnessChecker } from './freshness.js';
 import { type EpochFacts, GroundTruth } from './ground-truth.js';
 import { checkInputs, checkVersions, findOutliers, SlotChecker } from './inclusion.js';
 import { ScheduleChecker } from './leader-schedule.js';
@@ -66,7 +67,10 @@ export class InvariantChecker {
       this.violations.push(`${guarantee}: epoch ${this.#epoch}: ${what}`);
   };
   #epoch = 0;
+  /** The datasets of the sealed run; until there is a seal, those of the epoch. */
   #datasets: readonly Dataset[] = [];
+  readonly #runs = new Map<number, readonly Dataset[]>();
+  #freshness: FreshnessChecker;
   #values = new Map<number, string>();
   #sealed = new Map<number, { readonly root: string; readonly outcome: Outcome | null }>();
   #requests = new Map<number, ReconcileRequest>();
@@ -100,6 +104,7 @@ export class InvariantChecker {
   constructor(private readonly facts: CheckerFacts) {
     this.#honest = new Set(facts.honest);
     this.#disclosures = new DisclosureChecker(facts, [], this.#alarm);
+    this.#freshness = new FreshnessChecker(facts, this.#alarm);
     this.#slots = new SlotChecker(facts, this.#alarm);
     this.#symbols = new SketchChecker(facts, this.#alarm);
     this.#timing = new TimingChecker(facts, this.#alarm);
@@ -125,6 +130,8 @@ export class InvariantChecker {
     this.#ended = null;
     this.#epoch = epoch;
     this.#datasets = datasets;
+    this.#runs.clear();
+    this.#freshness = new FreshnessChecker(this.facts, this.#alarm);
     this.#values = new Map();
     this.#sealed = new Map();
     this.#requests = new Map();
@@ -136,6 +143,19 @@ export class InvariantChecker {
     this.#outliers = findOutliers(this.facts, datasets);
     this.#timing = new TimingChecker(this.facts, this.#alarm, this.#outliers.size);
     this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm);
+  }
+
+  /** Adds a run of the current epoch that has datasets of its own. */
+  addRun(run: number, datasets: readonly Dataset[]): void {
+    this.#runs.set(run, datasets);
+    this.#disclosures.addRun(datasets);
+    this.#outliers = new Set([...this.#outliers, ...findOutliers(this.facts, datasets)]);
+    this.#sizes.addRun(datasets);
+  }
+
+  /** Records that a bank's host starts a run. */
+  onStart(bank: number, epoch: number, run: number): void {
+    if (epoch === this.#epoch) this.#freshness.onStart(bank, run);
   }
 
   /** Records that an honest bank has lost all its stored data. */
@@ -172,9 +192,11 @@ export class InvariantChecker {
     if (output.type === 'view') {
       this.#views = Math.max(this.#views, output.view + 1);
       this.#timing.onView(bank, output.view);
+      this.#freshness.onView(bank, output.view);
     }
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
+    if (output.type === 'sealed') this.#freshness.onSealed(output);
     if (output.type === 'sealed') this.#onSealed(bank, output);
     if (output.type === 'sealed')
       checkProofs(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
@@ -203,6 +225,7 @@ export class InvariantChecker {
     if (epoch !== this.#epoch) return;
     this.#disclosures.onMessage(from, to, message, this.#values.has(from));
     this.#slots.onMessage(from, message);
+    this.#freshness.onMessage(from, message);
   }
 
   /**
@@ -321,6 +344,7 @@ export class InvariantChecker {
     this.#sealed.set(bank, { root, outcome });
     if (!this.isExcused(bank)) this.#timing.onSealed(bank);
     this.#inputs ??= inputs;
+    this.#datasets = this.#runs.get(seal.header.run ?? 0) ?? this.#datasets;
   }
 
   /**

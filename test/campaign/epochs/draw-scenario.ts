@@ -9,6 +9,7 @@ import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
 import { withPrivateProfile } from './private-profile.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
+import { withRuns } from './runs.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
 
 /** Small consortia more often: they run faster, and f = 1 has its own corners. */
@@ -19,6 +20,8 @@ const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
 const PRIVATE_SHARE = 1 / 3;
 /** The share of scenarios that require proofs of statistics. */
 const PROOFS_SHARE = 0.1;
+/** The share of scenarios whose epochs have several runs. Those with a reconfiguration have none. */
+const RUNS_SHARE = 0.25;
 /** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
 const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
 /**
@@ -61,7 +64,10 @@ export const variantOf = ({ oprf: guessing, statistics, provenRows, absence = 'v
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {
   const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
-  return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+  const scenario = isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+  const random = new Random(seed).fork('runs');
+  const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
+  return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
 }
 
 /** Draws a scenario under the `shared` profile, with one of these numbers of banks. */
@@ -150,7 +156,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
       const strategies = random
         .shuffle(
           Object.keys(adversaries).filter(
-            (name) => !PROVING.includes(name) && !OPRF_STRATEGIES.includes(name),
+            (name) => !PROVING.includes(name) && !OPRF_STRATEGIES.includes(name) && name !== 'stale-run',
           ),
         )
         .slice(0, several);

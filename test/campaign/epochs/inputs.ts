@@ -27,7 +27,10 @@ function boundOf(scenario: Scenario, room: number): number {
   const honest = honestOf(banks, byzantine);
   const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
     const { datasets } = datasetsOf(scenario, epoch);
-    return countDifferingKeys(honest.map((bank) => datasets[bank]!));
+    const later = (scenario.runs ?? []).slice(1).map((_, i) => runDatasetsOf(scenario, epoch, i + 1));
+    return Math.max(
+      ...[datasets, ...later].map((each) => countDifferingKeys(honest.map((bank) => each[bank]!))),
+    );
   });
   return Math.max(MIN_DIFFERENCES, ...counts.map((count) => count + room));
 }
@@ -55,6 +58,27 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
     ? generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!
     : generate(options);
   return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
+}
+
+/**
+ * Generates the datasets of a later run of an epoch. Every bank replaces some of its records by those that it
+ * would hold in an unrelated epoch, and drops others.
+ */
+export function runDatasetsOf(scenario: Scenario, epoch: number, place: number): Dataset[] {
+  const other = datasetsOf(scenario, epoch + 1000 * place);
+  const { truth, datasets } = datasetsOf(scenario, epoch);
+  const dropped = truth.entries.filter((_, i) => i % 5 === place);
+  const changed = other.truth.entries.filter((_, i) => i % 3 === 0);
+  return datasets.map((dataset, bank) =>
+    dataset
+      .update({ removed: dropped.flatMap(({ keyDigest }) => dataset.get(keyDigest)?.keyDigest ?? []) })
+      .update({
+        records: changed.flatMap(({ keyDigest }) => {
+          const entry = other.datasets[bank]!.get(keyDigest);
+          return entry ? [entry.values] : [];
+        }),
+      }),
+  );
 }
 
 /** Leaves each of this share of the keys with only some banks, so that keys have every number of holders. */

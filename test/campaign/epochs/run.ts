@@ -17,6 +17,7 @@ import { checkCost, costOf } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
+import { plannedRuns } from './runs.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** The result of one scenario. */
@@ -37,6 +38,10 @@ export interface EpochVerdict {
   readonly reconfigured: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
+  /** Whether an epoch was sealed with a later run than its first. */
+  readonly laterRun: boolean;
+  /** Whether an honest bank needed the stored records of a run that it had left. */
+  readonly earlierRun: boolean;
   /** The OPRF rounds; empty under the shared profile. */
   readonly oprf: readonly OprfRecord[];
   /**
@@ -59,6 +64,7 @@ export class EpochCampaign {
   readonly #suite: Suite;
   readonly #keys: BankKeys[] = [];
   #reconfigured = false;
+  #earlierRun = false;
 
   /**
    * @param suite the cryptography that the banks use
@@ -78,6 +84,7 @@ export class EpochCampaign {
     const records: EpochRecord[] = [];
     const acted = new Set<string>();
     this.#reconfigured = false;
+    this.#earlierRun = false;
     let violations: string[];
     try {
       violations = this.#check(scenario, records, acted);
@@ -93,6 +100,8 @@ export class EpochCampaign {
       lost: records.reduce((sum, { lost }) => sum + lost, 0),
       caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
+      laterRun: sealed.some(({ epoch, seal }) => seal.header.run !== plannedRuns(scenario, epoch)[0]?.run),
+      earlierRun: this.#earlierRun,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
@@ -160,6 +169,12 @@ export class EpochCampaign {
       ),
       network: networkOf(scenario),
       ...(scenario.farLinks && { startsMs: startsOf(scenario) }),
+      runs: scenario.runs && ((epoch) => plannedRuns(scenario, epoch)),
+      undecidedViews: scenario.runs && scenario.undecidedViews,
+      onOutput: (bank, { type }) => {
+        this.#earlierRun ||=
+          type === 'records-request' && scenario.byzantine.every((each) => each.bank !== bank);
+      },
       suite: this.#suite,
       seed: scenario.seed,
       keys,

@@ -62,6 +62,10 @@ export interface Scenario {
   readonly outages?: readonly Outage[];
   /** The number of sealed epochs that hosts keep for history sync, at least 2; all by default. */
   readonly keepEpochs?: number | undefined;
+  /** For each run of an epoch, the time at which each bank gets it, or null if its export is missing. */
+  readonly runs?: readonly (readonly (number | null)[])[];
+  /** The number of first views of each epoch whose commit votes are lost; it requires `runs`. */
+  readonly undecidedViews?: number;
   /** Forces this bank to lead the first view. */
   readonly firstLeader?: number;
   /** A reconfiguration that follows the epochs. */

@@ -52,9 +52,9 @@ export function ownData(context: AttackContext): OwnData {
   return new OwnData(context.dataset, context.secrets.vault, ownDataPlace(context));
 }
 
-/** Returns the scope (bank and epoch) in which the core currently uses its records. */
+/** Returns the scope (bank, epoch and run) in which the core currently uses its records. */
 export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
-  ownDataScope(manifest, index, bank.chain.epoch);
+  ownDataScope(manifest, index, bank.chain.epoch, bank.run);
 
 /** Records the drafts received and sent in this step, and returns all drafts seen so far by digest (hex). */
 export function trackDrafts(
