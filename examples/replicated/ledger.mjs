@@ -2,7 +2,8 @@
 // appears only in the audit log. Run after `npm run build`.
 import { localTransports, ReplicaHost } from 'concordat/node';
 import { MemoryStore, replicaSetup, verifyAuditDocument } from 'concordat/replication';
-import { balance, machine, manifest, pay, secrets, suite, until } from './common.mjs';
+import { manifest, pay, secrets, suite, until } from './common.mjs';
+import { balance, machine } from './machine.mjs';
 
 const banks = await Promise.all(
   localTransports(4).map((transport, index) =>

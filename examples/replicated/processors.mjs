@@ -2,7 +2,8 @@
 // himself in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
 import { localTransports, ReplicaHost } from 'concordat/node';
 import { ENGINE_NAMES, MemoryStore, replicaSetup } from 'concordat/replication';
-import { balance, machine, manifest, pay, secrets, suite, until } from './common.mjs';
+import { manifest, pay, secrets, suite, until } from './common.mjs';
+import { balance, machine } from './machine.mjs';
 
 for (const engine of ENGINE_NAMES) {
   const setups = secrets.map((own, index) =>

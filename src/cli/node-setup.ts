@@ -222,7 +222,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     transport: terms.transport,
     peers: terms.banks,
     epochs: terms.epochs,
-    replication: terms.replication && { machine },
+    replication: terms.replication && { ...terms.replication, machine },
     proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
   });
 }

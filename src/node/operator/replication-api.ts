@@ -33,6 +33,8 @@ export interface ReplicationAccess {
   readonly replica: ReplicaHost | null;
   /** The reason why the replica has stopped, with what to do about it, or null. */
   readonly failure: string | null;
+  /** The reason why a replica that runs could not serve a submission now, or null. */
+  readonly notReadyReason: string | null;
   readonly decisions: DecisionHost;
   /** The certified decisions of earlier manifests, oldest first. */
   readonly earlierDecisions: readonly NodeDecision[];
@@ -58,69 +60,78 @@ type Route = readonly [method: string, path: RegExp, handle: (call: Call) => Ans
 
 /** The size limit of a request's body. It leaves room for a full batch in hexadecimal. */
 export const MAX_BODY_BYTES = 4 * MAX_BATCH;
-/** The most submissions that may be unanswered by the replica, including those whose callers have left. */
-export const MAX_SUBMISSIONS = 1024;
 /** The default time for which a submission waits for its outcome. */
 const WAIT_MS = 30_000;
 /** The longest wait. It is below the time after which the server closes an idle connection. */
 const MAX_WAIT_MS = 50_000;
+/** The default number of items in one page of a scan. */
+const SCAN_LIMIT = 100;
+/** The most items in one page. With values of the largest size, that is 16 MiB. */
+const MAX_SCAN_LIMIT = 256;
 const MAY_STILL_RUN =
   'the operations may still be executed: repeat the request with the same Idempotency-Key';
 
 /** The HTTP status for each error code. Any other error is the node's own fault. */
 const STATUSES: readonly (readonly [RegExp, number])[] = [
-  [/^(REQUEST_INVALID|INPUT_UNREADABLE|DECISION_INVALID|BYTES_NOT_HEX|ENCODING_\w+)$/, 400],
+  [/^(REQUEST_INVALID|INPUT_UNREADABLE|(DECISION|IDEMPOTENCY_KEY)_INVALID|BYTES_NOT_HEX|ENCODING_\w+)$/, 400],
   [/^NOT_FOUND$/, 404],
-  [/^(DECISION_(ID_USED|ALREADY_VOTED|VOTES_LOST|NOT_FINAL)|AUDIT_NOT_ANCHORED)$/, 409],
+  [
+    /^(DECISION_(ID_USED|ALREADY_VOTED|VOTES_LOST|NOT_FINAL)|AUDIT_NOT_ANCHORED|IDEMPOTENCY_KEY_REUSED)$/,
+    409,
+  ],
   [/^(REQUEST|SUBMISSION)_TOO_LARGE$/, 413],
   [/^SUBMISSION_REFUSED$/, 422],
   [/^TOO_MANY_SUBMISSIONS$/, 429],
-  [/^(UNAVAILABLE|REPLICA_STOPPED|DECISIONS_CLOSED|LOG_FAILED)$/, 503],
-  [/^OUTCOME_PENDING$/, 504],
+  [/^(UNAVAILABLE|REPLICA_STOPPED|SUBMISSION_UNKNOWN|DECISIONS_CLOSED|LOG_FAILED)$/, 503],
+  [/^STILL_PENDING$/, 504],
 ];
 
 function refuse(code: string, message: string): never {
   throw new ConcordatError({ code }, message);
 }
 
-/** Returns the handler for requests under `/log` and `/decisions`. */
-export function replicationRoutes(): (
+const ROUTES: readonly Route[] = [
+  ['GET', /^\/log$/, logStatus],
+  ['POST', /^\/log\/operations$/, submit],
+  ['GET', /^\/log\/operations\/(.+)$/, outcomeOf],
+  ['GET', /^\/log\/state$/, scanState],
+  ['GET', /^\/log\/state\/(.+)$/, getValue],
+  ['POST', /^\/log\/checkpoint$/, checkpoint],
+  ['GET', /^\/log\/audit$/, exportAudit],
+  ['GET', /^\/decisions$/, listDecisions],
+  ['POST', /^\/decisions$/, vote],
+  ['GET', /^\/decisions\/([^/]+)$/, async (call) => ok(decisionJson(await findDecision(call)))],
+  ['GET', /^\/decisions\/([^/]+)\/document$/, getDocument],
+];
+
+/**
+ * Answers a request under `/log` or `/decisions`.
+ * @throws any error that is the node's fault and not the caller's
+ */
+export async function answerReplication(
   access: ReplicationAccess | 'unavailable' | null | undefined,
   request: IncomingMessage,
   path: string,
   query: URLSearchParams,
-) => Promise<Answer> {
-  const unanswered = new Set<Promise<unknown>>();
-  const routes: readonly Route[] = [
-    ['GET', /^\/log$/, logStatus],
-    ['POST', /^\/log\/operations$/, (call) => submit(call, unanswered)],
-    ['GET', /^\/log\/state\/(.+)$/, getValue],
-    ['GET', /^\/log\/audit$/, exportAudit],
-    ['GET', /^\/decisions$/, listDecisions],
-    ['POST', /^\/decisions$/, vote],
-    ['GET', /^\/decisions\/([^/]+)$/, async (call) => ok(decisionJson(await findDecision(call)))],
-    ['GET', /^\/decisions\/([^/]+)\/document$/, getDocument],
-  ];
-  return async (access, request, path, query) => {
-    const matching = routes.filter(([, pattern]) => pattern.test(path));
-    const route = matching.find(([method]) => method === request.method);
-    if (!route && matching.length > 0) {
-      const allow = matching.map(([method]) => method).join(', ');
-      return { status: 405, body: { code: 'METHOD_NOT_ALLOWED', error: `use ${allow}` }, headers: { allow } };
-    }
-    try {
-      if (!route) refuse('NOT_FOUND', 'nothing is here');
-      if (!access) refuse('NOT_FOUND', 'this node has no "replication" in its configuration');
-      if (access === 'unavailable') refuse('UNAVAILABLE', 'the node is starting or stopping: try again');
-      const [, pattern, handle] = route;
-      return await handle({ access, request, query, name: decodeName(pattern.exec(path)![1] ?? '') });
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      const [, status] = STATUSES.find(([codes]) => codes.test(error.code)) ?? [];
-      if (!status) throw error;
-      return { status, body: { code: error.code, error: failureLine(error) } };
-    }
-  };
+): Promise<Answer> {
+  const matching = ROUTES.filter(([, pattern]) => pattern.test(path));
+  const route = matching.find(([method]) => method === request.method);
+  if (!route && matching.length > 0) {
+    const allow = matching.map(([method]) => method).join(', ');
+    return { status: 405, body: { code: 'METHOD_NOT_ALLOWED', error: `use ${allow}` }, headers: { allow } };
+  }
+  try {
+    if (!route) refuse('NOT_FOUND', 'nothing is here');
+    if (!access) refuse('NOT_FOUND', 'this node has no "replication" in its configuration');
+    if (access === 'unavailable') refuse('UNAVAILABLE', 'the node is starting or stopping: try again');
+    const [, pattern, handle] = route;
+    return await handle({ access, request, query, name: decodeName(pattern.exec(path)![1] ?? '') });
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    const [, status] = STATUSES.find(([codes]) => codes.test(error.code)) ?? [];
+    if (!status) throw error;
+    return { status, body: { code: error.code, error: failureLine(error) } };
+  }
 }
 
 const ok = (body: unknown): Answer => ({ status: 200, body });
@@ -232,36 +243,76 @@ const outcomesJson = (outcomes: readonly OperationOutcome[], query: URLSearchPar
   ),
 });
 
-async function submit({ access, request, query }: Call, unanswered: Set<Promise<unknown>>): Promise<Answer> {
+async function submit({ access, request, query }: Call): Promise<Answer> {
   const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
+  const idempotencyKey = request.headers['idempotency-key'];
+  if (typeof idempotencyKey !== 'string')
+    refuse(
+      'IDEMPOTENCY_KEY_INVALID',
+      'a submission needs the header Idempotency-Key, so that it can be repeated safely',
+    );
   const { operations, atomic } = await readBody(request, submissionShape);
-  if (unanswered.size >= MAX_SUBMISSIONS)
+  const submission = runningReplica(access).submit(operations.map(operationOf), { idempotencyKey, atomic });
+  const pending = `there is no outcome after ${waitMs} ms; ${MAY_STILL_RUN}`;
+  return ok(outcomesJson(await within(waitMs, submission.catch(explainSubmission), pending), query));
+}
+
+/** Waits for a result, and fails with this message if it takes longer than `waitMs`. The work goes on. */
+function within<T>(waitMs: number, result: Promise<T>, message: string): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new ConcordatError({ code: 'STILL_PENDING' }, message)), waitMs);
+    result.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/** Rethrows the error of a submission, with advice for a caller over HTTP where that differs from the library's. */
+function explainSubmission(error: unknown): never {
+  if (isConcordatError(error, 'SUBMISSION_UNKNOWN'))
+    refuse(error.code, `the replica has stopped; ${MAY_STILL_RUN}`);
+  if (
+    isConcordatError(error, 'SUBMISSION_REFUSED') &&
+    'reason' in error.detail &&
+    error.detail.reason === 'busy'
+  )
     refuse(
       'TOO_MANY_SUBMISSIONS',
-      `${MAX_SUBMISSIONS} submissions are waiting, so this one was not accepted: try again`,
+      'too many submissions are waiting, so this one was not accepted: try again',
     );
-  const submission = runningReplica(access).submit(operations.map(operationOf), { atomic });
-  const answered = submission.catch((error) => {
-    if (isConcordatError(error) && /^(ENCODING|SUBMISSION)_(?!UNKNOWN)/.test(error.code)) throw error;
-    return refuse('UNAVAILABLE', `${failureLine(error)}; ${MAY_STILL_RUN}`);
-  });
-  unanswered.add(answered);
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<null>((resolve) => {
-    timer = setTimeout(resolve, waitMs, null);
-  });
-  const outcomes = await Promise.race([answered.finally(() => unanswered.delete(answered)), timeout]).finally(
-    () => clearTimeout(timer),
-  );
-  return outcomes
-    ? ok(outcomesJson(outcomes, query))
-    : refuse('OUTCOME_PENDING', `there is no outcome after ${waitMs} ms; ${MAY_STILL_RUN}`);
+  throw error;
+}
+
+function outcomeOf({ access, query, name: key }: Call): Answer {
+  const found = runningReplica(access).outcomeOf(key);
+  return ok(found.status === 'executed' ? { ...found, ...outcomesJson(found.outcomes, query) } : found);
 }
 
 function getValue({ access, query, name: key }: Call): Answer {
   const { state, status } = runningReplica(access);
   const value = state.get(key) ?? refuse('NOT_FOUND', 'the state has no such key');
   return ok({ key, ...valueJson(value, query), applied: status.applied });
+}
+
+/** Returns one page of the keys with a prefix. `next` is the `after` of the next page, or null on the last. */
+function scanState({ access, query }: Call): Answer {
+  const { state, status } = runningReplica(access);
+  const limit = Math.max(1, integerParameter(query, 'limit', SCAN_LIMIT, MAX_SCAN_LIMIT));
+  const found = state.scan(query.get('prefix') ?? '', {
+    after: query.get('after') ?? undefined,
+    limit: limit + 1,
+  });
+  const items = found.slice(0, limit).map(({ key, value }) => ({ key, ...valueJson(value, query) }));
+  return ok({ items, next: found.length > limit ? items.at(-1)!.key : null, applied: status.applied });
+}
+
+async function checkpoint({ access, query }: Call): Promise<Answer> {
+  const replica = runningReplica(access);
+  const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
+  await within(
+    waitMs,
+    replica.checkpoint(),
+    `no checkpoint became stable in ${waitMs} ms: is a quorum running?`,
+  );
+  return ok({ stable: replica.status.stable });
 }
 
 function exportAudit({ access, query }: Call): Answer {

@@ -24,7 +24,7 @@ import { AccessControl, isCrossSite, isLoopback } from './access.js';
 import { breakDialog } from './breaks-panel.js';
 import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
-import { replicationRoutes } from './replication-api.js';
+import { answerReplication } from './replication-api.js';
 import { RESULT_FILES, ResultReader } from './result-reader.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
@@ -104,7 +104,6 @@ export function operatorRoutes(
   const access = new AccessControl(options.token, monitor.now);
   const results = new ResultReader(options.results);
   const shell = operatorShell();
-  const replicationApi = replicationRoutes();
   return async (request) => {
     const { method, url = '', headers, socket } = request;
     const [path = ''] = url.split('?', 1);
@@ -115,7 +114,7 @@ export function operatorRoutes(
     const hasToken = isLocal && access.hasToken(headers.authorization);
     if (/^\/(log|decisions)(\/|$)/.test(path)) {
       if (!hasToken) return isLocal ? UNAUTHORIZED : NOT_LOCAL;
-      const answer = await replicationApi(monitor.status().replication, request, path, query);
+      const answer = await answerReplication(monitor.status().replication, request, path, query);
       return json(answer.status, answer.body, answer.headers);
     }
     const keyDigest = /^\/oprf\/([\da-f]{64})$/.exec(path)?.[1];

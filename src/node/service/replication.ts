@@ -23,6 +23,7 @@ import type { NodeDecision, ReplicationAccess } from '../operator/replication-ap
 import { DecisionHost, readCertified } from '../replication/decision-host.js';
 import { ReplicaHost } from '../replication/replica-host.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
+import type { LogError } from '../storage/log-error.js';
 import type { LogState } from '../storage/store.js';
 import type { PeerTransport } from '../transport/types.js';
 import { hasLog, storeFolder } from './config.js';
@@ -119,12 +120,17 @@ export class NodeReplication implements ReplicationAccess {
       return replication;
     } catch (error) {
       await replication.close();
-      throw error;
+      throw diskError(error, options.dependencies.config.directory) ?? error;
     }
   }
 
   get manifest(): Manifest {
     return this.options.consortium.manifest;
+  }
+
+  get notReadyReason(): string | null {
+    const health = this.replica?.health;
+    return health?.score === 0 && !this.failure ? `the replicated log has health 0 (${health.lowest})` : null;
   }
 
   async close(): Promise<void> {
@@ -170,12 +176,16 @@ export class NodeReplication implements ReplicationAccess {
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
-    const { setup, consortium, secrets, dependencies, transports, links } = this.options;
-    const file = replicaFile(dependencies.config.directory);
+    const { setup, consortium, secrets, dependencies, transports, links, statedLog } = this.options;
+    const { directory } = dependencies.config;
+    const file = replicaFile(directory);
+    const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
     this.#store = await SqliteStore.open(file);
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
       machine,
+      ...(isNew && { log: 'new' }),
+      ...(statedLog === 'lost' && { log: 'lost' }),
       store: this.#store,
       transport: transports.log,
       onOutput: (output) => {
@@ -190,8 +200,14 @@ export class NodeReplication implements ReplicationAccess {
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
       throw error;
     });
-    this.reconfiguration =
-      this.replica && new LogReconfiguration(setup, consortium, this.replica, links, dependencies.wake);
+    if (this.replica && !this.failure)
+      this.reconfiguration = new LogReconfiguration(
+        setup,
+        consortium,
+        this.replica,
+        links,
+        dependencies.wake,
+      );
     if (this.replica?.status.joining)
       dependencies.log.write('info', 'log joining', {
         reason:
@@ -205,17 +221,16 @@ export class NodeReplication implements ReplicationAccess {
    */
   #onReplicaFailure(failure: unknown): void {
     const { log, fail, config } = this.options.dependencies;
-    const cause = String((failure as { code?: unknown } | null)?.code);
-    if (!isConcordatError(failure) && /^SQLITE_(FULL|IOERR)/.test(cause)) {
-      const path = replicaFile(config.directory);
-      const detail = { code: 'LOG_FAILED', path, operation: 'write', cause };
-      fail(new ConcordatError(detail, `${path}: write failed (${cause})`, { cause: failure }));
+    const transient = diskError(failure, config.directory);
+    if (transient) {
+      fail(transient);
       return;
     }
     this.reconfiguration = null;
     const { code, reason } = errorFields(failure);
-    this.failure = `the replicated log has stopped: ${reason}; ${adviceFor(code)}`;
-    log.alert('error', 'log stopped', { code, reason: `${reason}; ${adviceFor(code)}` });
+    const explained = `${reason}. At this node: ${adviceFor(code)}`;
+    this.failure = `the replicated log has stopped: ${explained}`;
+    log.alert('error', 'log stopped', { code, reason: explained });
   }
 
   #onReplica(event: ReplicaOutput): void {
@@ -233,6 +248,7 @@ export class NodeReplication implements ReplicationAccess {
     const { log } = this.options.dependencies;
     const { id } = event;
     if (event.type === 'outcome') log.write('info', 'decision', { id, outcome: event.outcome });
+    else if (event.type === 'invited') log.write('info', 'decision retried', { id, attempt: event.attempt });
     else if (event.type === 'faulty')
       log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
     else if (event.type === 'refused')
@@ -244,9 +260,21 @@ export class NodeReplication implements ReplicationAccess {
   }
 }
 
+/** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
+function diskError(error: unknown, directory: string): ConcordatError<LogError> | null {
+  const cause = String((error as { code?: unknown } | null)?.code);
+  if (!/^SQLITE_(FULL|IOERR)/.test(cause)) return null;
+  const path = replicaFile(directory);
+  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
+  return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${cause})`, {
+    cause: error,
+  });
+}
+
 /** Returns what the operator should do about a replica that stopped with this code. */
 function adviceFor(code: string): string {
-  return /SCHEMA/.test(code)
-    ? 'install the state machine that the other banks run, and restart the node'
-    : 'remove the cause, and restart the node once with --log lost, which fetches the state from the other banks';
+  if (code === 'ENTRY_UNKNOWN_SCHEMA')
+    return 'install the state machine that the other banks run, and restart';
+  if (/^REPLICA_(LOG_INCOMPLETE|ROLLED_BACK)$/.test(code)) return 'restart once with --log lost';
+  return 'stop, move the files replica.sqlite* out of the state folder, and start once with --log lost';
 }

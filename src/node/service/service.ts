@@ -7,7 +7,7 @@
  * and carries out reconfigurations. All of this is driven by one loop of ticks.
  */
 
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -264,6 +264,11 @@ export class NodeService {
    */
   async #checkSuccessor(session: Session, connected: ConnectedBank): Promise<void> {
     const { epoch, consortium, proposal } = session;
+    const isUnable = !consortium.manifest.hasTable && !this.setup.machine;
+    if (isUnable && existsSync(join(this.#config.successors, `${epoch + 1}.manifest.json`)))
+      usageError(
+        'a consortium without a table changes its manifest through the log: set replication.machine at every bank',
+      );
     if (!consortium.manifest.hasTable)
       return connected.replication?.reconfiguration?.propose((file, first) =>
         this.#readSuccessor(file, first),
@@ -392,7 +397,9 @@ export class NodeService {
     const { manifest, chain } = this.#session?.consortium ?? this.#consortium;
     const { next } = this.#schedule;
     const [failedWork] = this.#retryAt.keys();
-    const notReadyReason = this.#isResumed ? (failedWork ?? this.#session!.notReadyReason) : 'it is starting';
+    const epochReason = this.#config.data ? this.#session?.notReadyReason : null;
+    const reason = failedWork ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
+    const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,
       epoch: this.#session?.epoch ?? chain.epoch,

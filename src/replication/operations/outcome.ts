@@ -1,6 +1,5 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/config/roles.js';
 import { bankIdOf, isConsent, type LogConfiguration } from './configuration.js';
 import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
@@ -147,8 +146,10 @@ function attempt(action: () => Uint8Array): OperationOutcome {
       return { type: 'failed', code: 'result-out-of-bounds' };
     return { type: 'done', value };
   } catch (error) {
-    if (!isConcordatError(error, 'OPERATION_FAILED')) return { type: 'failed', code: 'exception' };
-    return { type: 'failed', code: reasonOf(error.detail as OperationError) };
+    // At one bank the state machine may import another copy of this package than its host. The outcome must
+    // not depend on that, so the error is recognized by its code and not by its class.
+    const detail = (error as { readonly detail?: OperationError } | null)?.detail;
+    return { type: 'failed', code: detail?.code === 'OPERATION_FAILED' ? reasonOf(detail) : 'exception' };
   }
 }
 

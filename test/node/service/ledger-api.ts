@@ -48,6 +48,19 @@ export class Api {
     return this.request(path, { method: 'POST', body: JSON.stringify(body), headers });
   }
 
+  /** Returns all items with a prefix, from as many pages as it takes. */
+  async scan(prefix: string, limit = 100): Promise<unknown[]> {
+    const items: unknown[] = [];
+    for (let after: string | null = ''; after !== null; ) {
+      const { body } = await this.request(
+        `/log/state?${new URLSearchParams({ prefix, after, limit: String(limit) })}`,
+      );
+      items.push(...body.items);
+      after = body.next;
+    }
+    return items;
+  }
+
   /** Submits one operation of {@link COUNTING_MACHINE}, with its id as the idempotency key. */
   count(id: string, query = ''): Promise<ApiResponse> {
     const operations = [{ kind: 'count', payload: id }];

@@ -25,7 +25,10 @@ export class NodeProcesses extends World {
   async enableLog(bank: string): Promise<void> {
     const [listen] = await freeAddresses(1);
     const http = { listen, tokenFile: '../token' };
-    this.alter(`${bank}/node.json`, { replication: { machine: '../machine.mjs' }, http });
+    this.alter(`${bank}/node.json`, {
+      replication: { machine: '../machine.mjs' },
+      http,
+    });
     this.apis.set(bank, new Api(`http://${listen}`, TOKEN));
   }
 

@@ -1,3 +1,4 @@
+import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { build } from '../../cli/built.js';
 import { hasSqlite } from './ledger-api.js';
@@ -37,9 +38,38 @@ it.skipIf(!hasSqlite)(
     for (const bank of members) submitters.add(bank, nodes.apis.get(bank)!);
     await progress();
 
+    // A restored backup lacks operations that the bank has since signed, voted for and acknowledged.
+    await nodes.kill(['b']);
+    cpSync(nodes.at('b/state'), nodes.at('backup'), { recursive: true });
+    await nodes.spawn(['b']);
+    await progress();
+    await nodes.kill(['b']);
+    rmSync(nodes.at('b/state'), { recursive: true });
+    renameSync(nodes.at('backup'), nodes.at('b/state'));
+    chmodSync(nodes.at('b/state'), 0o700);
+    await nodes.spawn(['b'], '--log', 'lost');
+    await progress();
+
+    // A lost disk takes the whole state folder with it.
+    await nodes.kill(['c']);
+    rmSync(nodes.at('c/state'), { recursive: true });
+    await progress(members.filter((bank) => bank !== 'c'));
+    // After a checkpoint the others no longer have the old entries, so the bank has to fetch the state.
+    expect((await nodes.apis.get('a')!.post('/log/checkpoint', {})).status).toBe(200);
+    await nodes.spawn(['c'], '--log', 'lost');
+    await progress();
+    await nodes.said(['c'], 'log restored');
+
+    // Without this bank, a quorum needs the votes of both banks that have returned.
+    await nodes.kill(['d']);
+    await progress(members.filter((bank) => bank !== 'd'));
+    await nodes.spawn(['d']);
+    await progress();
+
     await submitters.stop();
     const { acknowledged, unexpected } = submitters;
     expect(unexpected).toEqual([]);
+    expect(submitters.retried.size).toBeGreaterThan(0);
     // Each position in the order was acknowledged for one operation, and none is missing.
     expect([...acknowledged.values()].sort((a, b) => a - b)).toEqual([...acknowledged].map((_, i) => i + 1));
     for (const bank of members) {
@@ -47,6 +77,8 @@ it.skipIf(!hasSqlite)(
       const total = async () => (await api.request('/log/state/total')).body.value;
       await vi.waitUntil(async () => (await total()) >= acknowledged.size, { timeout: 60_000 });
       expect(await total()).toBe(acknowledged.size);
+      const once = [...acknowledged.keys()].sort().map((id) => ({ key: `count/${id}`, value: 1 }));
+      expect(await api.scan('count/')).toEqual(once);
     }
   },
 );

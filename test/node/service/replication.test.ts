@@ -1,0 +1,303 @@
+import { chmodSync, rmSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { MAX_BODY_BYTES } from '../../../src/node/operator/replication-api.js';
+import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
+import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
+import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
+import { verifyDecision } from '../../../src/replication/decisions/document.js';
+import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
+import { BANKS, MANIFEST, until, World } from './world.js';
+
+const TOKEN = 'b2'.repeat(32);
+const LOG = { replication: { machine: '../machine.mjs' } };
+const FEE = { id: 'fee/2027', subject: 'Raise the fee', choice: 'approve' };
+
+/** Four nodes in this process, each with its API. */
+class Nodes extends World {
+  readonly apis: Record<string, Api> = {};
+  readonly #servers: OperatorServer[] = [];
+
+  override async start(...[banks, options]: Parameters<World['start']>): Promise<void> {
+    await super.start(banks, options);
+    for (const bank of banks) {
+      const { service } = this.nodes.get(bank)!;
+      const { monitor } = service;
+      const requestEpoch = () => service.request();
+      const server = await serveOperator({
+        host: '127.0.0.1',
+        port: 0,
+        token: TOKEN,
+        monitor,
+        results: this.at(`${bank}/results`),
+        requestEpoch,
+      });
+      this.#servers.push(server);
+      this.apis[bank] = new Api(server.url, TOKEN);
+    }
+  }
+
+  async end(): Promise<void> {
+    await this.halt();
+    await Promise.all(this.#servers.map((server) => server.close()));
+    this.remove();
+    vi.restoreAllMocks();
+  }
+}
+
+const refusal = ({ status, body }: ApiResponse): string => `${status} ${body.code}`;
+
+describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
+  const world = new Nodes();
+  let api: Api;
+  const submit = (body: unknown, key = 'key') =>
+    api.post('/log/operations', body, { 'idempotency-key': key });
+  beforeAll(async () => {
+    world.write('machine.mjs', COUNTING_MACHINE);
+    await world.configure(LOG);
+    await world.start(BANKS, { log: 'new' });
+    api = world.apis.a!;
+  });
+  afterAll(() => world.end());
+
+  it('executes an operation once for each key, while an epoch runs on the same links', async () => {
+    world.request(BANKS);
+    const first = await api.count('x');
+    expect(first).toEqual({ status: 200, body: { outcomes: [{ type: 'done', value: 1 }] } });
+    expect(await api.count('x')).toEqual(first);
+    expect((await api.request('/log/operations/x')).body).toEqual({ status: 'executed', ...first.body });
+    expect((await api.request('/log/operations/y')).body).toEqual({ status: 'unknown' });
+    expect(refusal(await submit({ operations: [{ kind: 'count', payload: 'y' }] }, 'x'))).toBe(
+      '409 IDEMPOTENCY_KEY_REUSED',
+    );
+    expect(await world.sealed(BANKS, 0)).toEqual(BANKS.map(() => 'complete'));
+    expect(world.lines.filter(({ msg }) => /message refused/.test(String(msg)))).toEqual([]);
+  });
+
+  it('reads values as JSON or hexadecimal, and scans in pages', async () => {
+    const operations = [
+      { kind: 'count', payload: 'p/ä' },
+      { kind: 'count', payloadHex: '22702F3122' },
+      { kind: 'count', payload: 'p/2' },
+    ];
+    expect((await submit({ operations }, 'pages')).status).toBe(200);
+    expect((await api.request('/log/state/count/p/ä')).body).toMatchObject({ key: 'count/p/ä', value: 1 });
+    expect((await api.request('/log/state/count/p/1?hex')).body).toMatchObject({ valueHex: '31' });
+    const items = ['1', '2', 'ä'].map((name) => ({ key: `count/p/${name}`, value: 1 }));
+    for (const limit of [1, 2, 3]) expect(await api.scan('count/p/', limit)).toEqual(items);
+  });
+
+  it('serves nothing without the token, except the metrics', async () => {
+    const stranger = new Api(api.url, 'c3'.repeat(32));
+    for (const path of [
+      '/log',
+      '/log/state',
+      '/log/state/total',
+      '/log/audit',
+      '/log/operations/x',
+      '/decisions',
+    ])
+      expect((await stranger.request(path)).status, path).toBe(401);
+    expect([(await stranger.count('z')).status, (await stranger.post('/decisions', FEE)).status]).toEqual([
+      401, 401,
+    ]);
+    expect((await api.request('/log/operations/z')).body.status).toBe('unknown');
+    const metrics: string = (await stranger.request('/metrics')).body;
+    expect(metrics).toMatch(/^concordat_healthy 1$[\s\S]*^concordat_replication_applied_index \d/m);
+  });
+
+  it('answers each bad request with its status and code, and keeps running', async () => {
+    const one = (operation: object) => submit({ operations: [{ kind: 'count', ...operation }] });
+    const raw = (body: string | Uint8Array<ArrayBuffer>) =>
+      api.request('/log/operations', { method: 'POST', body, headers: { 'idempotency-key': 'key' } });
+    const nested = '['.repeat(100_000) + ']'.repeat(100_000);
+    const cases: [() => Promise<ApiResponse>, string][] = [
+      [() => api.post('/log/operations', { operations: [] }), '400 IDEMPOTENCY_KEY_INVALID'],
+      [() => api.count('#1'), '400 IDEMPOTENCY_KEY_INVALID'],
+      [() => api.count('k', '?waitMs=999999'), '400 REQUEST_INVALID'],
+      [() => raw('{'), '400 INPUT_UNREADABLE'],
+      [() => raw(Uint8Array.of(0xff)), '400 REQUEST_INVALID'],
+      [() => raw(`{"operations":[{"kind":"count","payload":${nested}}]}`), '400 REQUEST_INVALID'],
+      [() => raw(' '.repeat(MAX_BODY_BYTES + 1)), '413 REQUEST_TOO_LARGE'],
+      [() => submit({ operations: [] }), '400 INPUT_UNREADABLE'],
+      [
+        () => submit({ operations: Array(101).fill({ kind: 'count', payload: 1 }) }),
+        '413 SUBMISSION_TOO_LARGE',
+      ],
+      [() => one({}), '400 REQUEST_INVALID'],
+      [() => one({ payload: 1, typo: 1 }), '400 INPUT_UNREADABLE'],
+      [() => one({ payload: { amount: 2 ** 53 } }), '400 REQUEST_INVALID'],
+      [() => one({ payloadHex: 'abc' }), '400 BYTES_NOT_HEX'],
+      [() => one({ payload: 'x'.repeat(70_000) }), '400 ENCODING_'],
+      [() => one({ payload: 1, schema: -1.5 }), '400 ENCODING_'],
+      [() => one({ payload: 1, kind: 'other' }), '422 SUBMISSION_REFUSED'],
+      [() => api.request('/log/state/%ff'), '400 REQUEST_INVALID'],
+      [() => api.request(`/log/state/${'x'.repeat(999)}`), '404 NOT_FOUND'],
+      [() => api.request(`/log/operations/${'ä'.repeat(999)}`), '400 IDEMPOTENCY_KEY_INVALID'],
+      [() => api.request('/log/state?limit=9999'), '400 REQUEST_INVALID'],
+      [() => api.request('/log/audit'), '409 AUDIT_NOT_ANCHORED'],
+      [() => api.request('/log/operations'), '405 METHOD_NOT_ALLOWED'],
+      [() => api.request('/log/other'), '404 NOT_FOUND'],
+      [() => api.post('/decisions', { ...FEE, choice: 'maybe' }), '400 INPUT_UNREADABLE'],
+      [() => api.post('/decisions', { ...FEE, id: '' }), '400 DECISION_INVALID'],
+      [() => api.post('/decisions', { ...FEE, attempt: 0 }), '400 DECISION_INVALID'],
+      [() => api.request('/decisions/none/document'), '404 NOT_FOUND'],
+    ];
+    for (const [request, expected] of cases)
+      expect(refusal(await request()), String(request)).toContain(expected);
+    expect((await api.request('/decisions')).body).toEqual({ decisions: [] });
+    expect((await api.count('key')).status).toBe(200);
+  });
+
+  it('waits out a full disk, and then goes on by itself', async () => {
+    await world.halt(['d']);
+    let isFull = false;
+    const { log } = sqlite.SqliteStore.prototype;
+    const expectSpace = (): void => {
+      if (isFull) throw Object.assign(new Error('database or disk is full'), { code: 'SQLITE_FULL' });
+    };
+    // Only the store of the bank that restarts opens its log again.
+    vi.spyOn(sqlite.SqliteStore.prototype, 'log').mockImplementation(function (
+      this: sqlite.SqliteStore,
+      name,
+    ) {
+      expectSpace();
+      const real = log.call(this, name);
+      const append: typeof real.append = (entries) => {
+        expectSpace();
+        real.append(entries);
+      };
+      return Object.create(real, { append: { value: append } });
+    });
+    await world.start(['d']);
+    const from = world.lines.length;
+    isFull = true;
+    expect((await world.apis.d!.count('full')).status).toBe(503);
+    await world.said(['d'], 'out of service', from);
+    const { monitor } = world.nodes.get('d')!.service;
+    const failures = () =>
+      monitor.notices.find(({ text }) => /replica.sqlite: the disk is full/.test(text))!.count;
+    await until(() => failures() >= 2);
+    isFull = false;
+    await world.said(['d'], 'in service', from);
+    expect((await world.apis.d!.count('full')).status).toBe(200);
+  });
+
+  it('reports a replica that stops in its status, probes and log, with what to do', async () => {
+    await world.halt(['d']);
+    world.write('old.mjs', COUNTING_MACHINE.replace('count: [1]', 'other: [1]'));
+    world.alter('d/node.json', { replication: { machine: '../old.mjs' } });
+    await world.start(['d']);
+    await api.count('unknown-to-d');
+    await world.said(['d'], 'log stopped');
+    const advice = expect.stringContaining('install the state machine');
+    const stopped = world.apis.d!;
+    expect((await stopped.request('/log')).body).toMatchObject({ failure: advice, health: { score: 0 } });
+    expect(await stopped.request('/health')).toEqual({ status: 503, body: { ok: false, reasons: [advice] } });
+    expect(await stopped.count('late')).toEqual({
+      status: 503,
+      body: { code: 'REPLICA_STOPPED', error: advice },
+    });
+    expect((await stopped.post('/decisions', FEE)).status).toBe(200);
+  });
+
+  it('says that a submission without a quorum may still run, which it later does', async () => {
+    await world.halt(['c']);
+    const { status, body } = await api.count('slow', '?waitMs=50');
+    expect([status, body.error]).toEqual([504, expect.stringContaining('may still be executed')]);
+    expect((await api.request('/log/operations/slow')).body).toEqual({ status: 'pending' });
+    await world.start(['c']);
+    await until(async () => (await api.request('/log/operations/slow')).body.status === 'executed');
+  });
+});
+
+describe('a node with replication', () => {
+  let world: Nodes;
+  beforeEach(() => {
+    world = new Nodes();
+    world.write('machine.mjs', COUNTING_MACHINE);
+  });
+  afterEach(() => world.end());
+
+  async function problems(options: InspectOptions = { log: 'new' }): Promise<string[]> {
+    const { setup, problems } = await inspectNode(world.at('a/node.json'), options);
+    setup?.keyring.erase();
+    return problems.map(({ member, reason }) => `${member}: ${reason}`);
+  }
+  const only = (pattern: RegExp) => [expect.stringMatching(pattern)];
+
+  it('takes decisions without data or a state machine, and keeps their documents', async () => {
+    await world.configure({ data: undefined, replication: {} });
+    await world.start(BANKS, { log: 'new' });
+    const { apis } = world;
+    const path = `/decisions/${encodeURIComponent(FEE.id)}/document`;
+    expect((await apis.a!.post('/epochs', {})).status).toBe(409);
+    expect(refusal(await apis.a!.request('/log'))).toBe('404 NOT_FOUND');
+    expect((await apis.a!.post('/decisions', FEE)).body).toMatchObject({ outcome: 'pending', attempt: 1 });
+    expect(refusal(await apis.a!.request(path))).toBe('409 DECISION_NOT_FINAL');
+    await world.halt(['a']);
+    await world.start(['a']);
+    expect(refusal(await apis.a!.post('/decisions', { ...FEE, choice: 'reject' }))).toBe(
+      '409 DECISION_ALREADY_VOTED',
+    );
+    for (const bank of ['b', 'c']) await apis[bank]!.post('/decisions', FEE);
+    await until(async () => (await apis.d!.request(path)).status === 200);
+    await world.halt();
+    await world.start(['d']);
+    expect(verifyDecision(MANIFEST, (await apis.d!.request(path)).body).outcome).toBe('approved');
+  });
+
+  it.each(['--log lost', 'a missing file'])('does not vote blindly after %s', async (cause) => {
+    await world.configure({ replication: {} });
+    await world.start(['a'], { log: 'new' });
+    await world.apis.a!.post('/decisions', FEE);
+    await world.halt();
+    if (cause === 'a missing file') rmSync(world.at('a/state/from-0/decisions/log'));
+    await world.start(['a'], cause === '--log lost' ? { log: 'lost' } : {});
+    expect(refusal(await world.apis.a!.post('/decisions', FEE))).toBe('409 DECISION_VOTES_LOST');
+  });
+
+  it.skipIf(!hasSqlite)(
+    'asks why its replica has no store, and can add one to a bank that has run',
+    async () => {
+      await world.configure();
+      await world.start(['a'], { log: 'new' });
+      expect(refusal(await world.apis.a!.request('/decisions'))).toBe('404 NOT_FOUND');
+      await world.halt();
+      world.alter('a/node.json', LOG);
+      expect(await problems({})).toEqual(only(/replica\.sqlite is missing: .*--log new .*--log lost/));
+      await world.start(['a'], { log: 'new' });
+      expect((await world.apis.a!.post('/decisions', FEE)).status).toBe(200);
+      expect(await problems({})).toEqual([]);
+    },
+  );
+
+  it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
+    const load = vi.spyOn(sqlite, 'loadSqlite').mockResolvedValue(null as never);
+    await world.configure({ ...LOG, keys: { signer: 'socket' } });
+    expect(await problems()).toEqual(only(/^replication: needs keys.keystore; with a remote signer/));
+    await world.configure({ data: undefined });
+    expect(await problems()).toEqual(only(/^data: is missing/));
+    await world.configure({ ...LOG, data: undefined, epochs: { cron: '* * * * *' } });
+    expect(await problems()).toEqual(only(/^epochs: has no effect without data/));
+
+    const modules: [string | null, RegExp][] = [
+      [null, /no such file/],
+      ['export const machine = {', /cannot be imported/],
+      ['export default { kinds: { a: [1] }, execute() {} }', /must export `machine`/],
+    ];
+    for (const [i, [source, reason]] of modules.entries()) {
+      if (source !== null) world.write(`${i}.mjs`, source);
+      await world.configure({ replication: { machine: `../${i}.mjs` } });
+      expect(await problems()).toEqual(only(reason));
+    }
+    await world.configure(LOG);
+    chmodSync(world.at('machine.mjs'), 0o666);
+    expect(await problems()).toEqual(only(/^replication.machine: .*anybody may change it/));
+    chmodSync(world.at('machine.mjs'), 0o644);
+    load.mockRejectedValue(
+      new ConcordatError({ code: 'SQLITE_PACKAGE_MISSING' }, 'npm install better-sqlite3@12'),
+    );
+    expect(await problems()).toEqual(['replication: npm install better-sqlite3@12']);
+  });
+});
