@@ -3,7 +3,6 @@
  * manifest, and verifies the audit logs of such replicas.
  */
 
-import { decode } from '../crypto/encoding/encoding.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { Manifest } from '../protocol/config/manifest.js';
@@ -17,9 +16,10 @@ import { votersOf } from './linear/context.js';
 import { linear } from './linear/linear.js';
 import { type AuditChecks, checkAudit, type VerifiedAudit } from './operations/audit-export.js';
 import type { LogConfiguration } from './operations/configuration.js';
+import { isSignedByQuorum } from './pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from './pbft/context.js';
 import { pbft } from './pbft/pbft.js';
-import { certificateCodec, isSame, PbftCommittee } from './pbft/statements.js';
+import { PbftCommittee } from './pbft/statements.js';
 import { raft } from './raft/raft.js';
 
 /** The names of the built-in engines. */
@@ -103,16 +103,8 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
       const times = Object.fromEntries(PBFT_TIMEOUTS.map((name) => [name, ms(PBFT_DEFAULTS[name])]));
       return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
     },
-    checkpointVerifier:
-      (keys) =>
-      ({ index, root, proof }) => {
-        const certificate = decode(certificateCodec, proof);
-        const committee = new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1'));
-        return (
-          isSame(certificate, { kind: 'checkpoint', view: 0, index, digest: root }) &&
-          committee.verifyCertificate(certificate, 'checkpoint')
-        );
-      },
+    checkpointVerifier: (keys) => (checkpoint) =>
+      isSignedByQuorum(new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1')), checkpoint),
   },
   raft: {
     create: (_, ms) => ({

@@ -14,8 +14,10 @@ import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
 import { ENGINES } from './replication/engines.js';
+import { runReconfiguration } from './replication/reconfiguration/run.js';
+import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
 import { drawScenarioFor, runReplication } from './replication/run.js';
-import type { CampaignEngine, ReplicationScenario } from './replication/scenario.js';
+import type { CampaignEngine } from './replication/scenario.js';
 import { smallerReplicationScenarios } from './replication/scenario.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
@@ -103,22 +105,32 @@ function decisions(): Campaign<DecisionScenario> {
 }
 
 /** The replicated log on one engine. */
-function replication(engine: CampaignEngine): Campaign<ReplicationScenario> {
+function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
   return {
-    draw: (seed) => drawScenarioFor(engine, seed),
+    draw: (seed) => withManifests(drawScenarioFor(engine, seed), engine),
     run(scenario) {
-      const verdict = runReplication(scenario, engine);
+      const reconfigured = scenario.manifests && runReconfiguration(scenario, engine);
+      const verdict = reconfigured ?? runReplication(scenario, engine);
       const coverage = {
         'a view change': verdict.views > (engine.firstView ?? 0),
         'evidence against a replica': verdict.proven.length > 0,
         ...crashCoverage(verdict),
         'a state transfer': verdict.restored > 0,
+        'a reconfiguration': reconfigured !== undefined,
+        'a new member': (reconfigured?.joined ?? 0) > 0,
+        'a final checkpoint from a peer': (reconfigured?.overtaken ?? 0) > 0,
       };
       return { ...verdict, coverage };
     },
     smaller: smallerReplicationScenarios,
     maxShrinkRuns: 1000,
-    minCoverage: { 'a view change': 0.3, 'a crash and restart': 0.3, 'a state transfer': 0.1 },
+    minCoverage: {
+      'a view change': 0.3,
+      'a crash and restart': 0.3,
+      'a state transfer': 0.1,
+      'a reconfiguration': 0.15,
+      'a new member': 0.05,
+    },
   };
 }
 

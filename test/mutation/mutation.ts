@@ -33,6 +33,8 @@ export interface ReplicationSettings extends Omit<Partial<ReplicationScenario>, 
   readonly engine?: 'raft' | 'linear' | 'pbft';
   /** The strategies of the Byzantine replicas. */
   readonly adversaries?: readonly string[];
+  /** Changes the manifest one to three times. */
+  readonly reconfigures?: boolean;
   /** Replaces the drawn crashes by this number of short ones. */
   readonly crashes?: number;
   /** The number of a replica's first steps within which those crashes happen. */

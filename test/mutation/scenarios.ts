@@ -13,6 +13,8 @@ import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../campaign/epochs/run.js';
 import type { Scenario } from '../campaign/epochs/scenario.js';
 import { ENGINES } from '../campaign/replication/engines.js';
+import { runReconfiguration } from '../campaign/replication/reconfiguration/run.js';
+import { drawManifests } from '../campaign/replication/reconfiguration/scenario.js';
 import { drawScenarioFor, runReplication } from '../campaign/replication/run.js';
 import type { CampaignEngine, ReplicationScenario } from '../campaign/replication/scenario.js';
 import type { ConsensusSettings, EpochSettings, ReplicationSettings, SimulatedCampaign } from './mutation.js';
@@ -58,8 +60,12 @@ export async function createRunner(
       return (seed) => campaign.run(consensusScenario(seed, mutation.settings)).violations;
     }
     case 'replication': {
-      const { engine: name = 'raft', ...settings } = mutation.settings;
+      const { engine: name = 'raft', reconfigures, ...settings } = mutation.settings;
       const engine = ENGINES[name]!;
+      if (reconfigures)
+        return (seed) =>
+          runReconfiguration(drawManifests(replicationScenario(engine, seed, settings), engine), engine)
+            .violations;
       return (seed) => runReplication(replicationScenario(engine, seed, settings), engine).violations;
     }
     case 'epochs': {
@@ -107,7 +113,7 @@ function consensusScenario(
 function replicationScenario(
   engine: CampaignEngine,
   seed: number,
-  { crashes, steps, ...fixed }: Omit<ReplicationSettings, 'engine'>,
+  { crashes, steps, ...fixed }: Omit<ReplicationSettings, 'engine' | 'reconfigures'>,
 ): ReplicationScenario {
   const drawn = drawScenarioFor(engine, seed, fixed);
   if (crashes === undefined) return drawn;

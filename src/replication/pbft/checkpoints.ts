@@ -1,8 +1,14 @@
-import { encode } from '../../crypto/encoding/encoding.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Checkpoint } from '../engine/engine.js';
 import type { PbftContext } from './context.js';
 import type { NormalCaseOrderer } from './ordering.js';
-import { certificateCodec, isSame, type PbftCertificate, type PbftVote } from './statements.js';
+import {
+  certificateCodec,
+  isSame,
+  type PbftCertificate,
+  type PbftCommittee,
+  type PbftVote,
+} from './statements.js';
 import type { WithPayload } from './wal.js';
 
 /**
@@ -22,6 +28,18 @@ const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
   root: certificate.digest,
   proof: encode(certificateCodec, certificate),
 });
+
+/**
+ * Returns whether a checkpoint's proof is a quorum's certificate for it.
+ * @throws an encoding error
+ */
+export function isSignedByQuorum(committee: PbftCommittee, { index, root, proof }: Checkpoint): boolean {
+  const certificate = decode(certificateCodec, proof);
+  return (
+    isSame(certificate, { kind: 'checkpoint', view: 0, index, digest: root }) &&
+    committee.verifyCertificate(certificate, 'checkpoint')
+  );
+}
 
 /**
  * Checkpoints and garbage collection (§4.3 of the PBFT paper). A checkpoint that a quorum has signed moves

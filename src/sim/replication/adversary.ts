@@ -13,6 +13,8 @@ import { tally } from './payments.js';
 export interface ReplicaCluster {
   /** The number of replicas, one for each bank. */
   readonly replicas: number;
+  /** The number of the replicas' manifest, which selects their simulated keys. Default: 0. */
+  readonly manifest?: number;
   /** The number of banks that submit operations. See {@link submittingBanks}. */
   readonly clients: number;
   /** The Byzantine replicas with the names of their adversaries. They stay Byzantine and never crash. */

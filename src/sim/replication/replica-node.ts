@@ -1,6 +1,7 @@
 import type { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Submission } from '../../replication/client/submission.js';
 import {
+  type HostEffects,
   HostedReplica,
   type HostedReplicaOptions,
   type HostInput,
@@ -73,7 +74,7 @@ export class ReplicaNode extends Host {
   readonly #callers = new Map<number, (result: SubmissionResult) => void>();
   #nextTicket = 0;
 
-  constructor(private readonly options: ReplicaNodeOptions) {
+  constructor(protected options: ReplicaNodeOptions) {
     super(options.crashes, options.mayCrash);
   }
 
@@ -85,11 +86,15 @@ export class ReplicaNode extends Host {
     return this.#hosted;
   }
 
+  get store(): WriteCache {
+    return this.#store;
+  }
+
   start(): NodeEffects {
     const rules = { machine: PAYMENT_MACHINE, roles: null, consortium: CONSORTIUM };
     this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store });
     this.#inbox = [];
-    return this.#enqueue({ type: 'start' });
+    return this.enqueue({ type: 'start' });
   }
 
   protected onRestart(): NodeEffects {
@@ -97,11 +102,11 @@ export class ReplicaNode extends Host {
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.#enqueue({ type: 'message', from, bytes });
+    return this.enqueue({ type: 'message', from, bytes });
   }
 
   protected onTimer(id: string): NodeEffects {
-    return this.#enqueue({ type: 'timer', id });
+    return this.enqueue({ type: 'timer', id });
   }
 
   /**
@@ -111,7 +116,13 @@ export class ReplicaNode extends Host {
   submit(submission: Submission, onResult: (result: SubmissionResult) => void): NodeEffects {
     const ticket = this.#nextTicket++;
     this.#callers.set(ticket, onResult);
-    return this.#enqueue({ ...submission, type: 'submit', ticket });
+    return this.enqueue({ ...submission, type: 'submit', ticket });
+  }
+
+  /** Closes the replica as an operator would, and starts it again a moment later. */
+  shutDown(): NodeEffects {
+    this.goDown(1);
+    return this.#die({ share: 1 });
   }
 
   #emptyStore(): WriteCache {
@@ -131,18 +142,24 @@ export class ReplicaNode extends Host {
     return new WriteCache(disk, () => this.#crash?.during !== 'persist');
   }
 
-  #enqueue(input: HostInput): NodeEffects {
+  /** Turns a step's effects into those of the world, in which a replica's index is its address by default. */
+  protected route(effects: HostEffects): HostEffects {
+    return effects;
+  }
+
+  /** Passes an input to the replica, at once or when its tasks are done. */
+  protected enqueue(input: HostInput): NodeEffects {
     return this.#inbox.push(input) === 1 ? this.#step() : NO_EFFECTS;
   }
 
   #step(): NodeEffects {
-    const { index, taskMs, engineChecker } = this.options;
+    const { taskMs } = this.options;
     do {
       this.#crash = this.countStep();
-      const { send, timers, output } = this.#hosted.step(this.#inbox.splice(0));
+      const { send, timers, output } = this.route(this.#hosted.step(this.#inbox.splice(0)));
       // The step has written the log already.
       const sent = this.carryOut({ send, timers, persist: [] }, this.#crash);
-      engineChecker?.onSent(index, sent);
+      this.options.engineChecker?.onSent(this.options.index, sent);
       if (this.#crash) return this.#die(this.#crash);
       for (const event of output) this.#onOutput(event);
       if (this.#hosted.hasWork) this.#inbox.push({ type: 'work' });
@@ -151,7 +168,7 @@ export class ReplicaNode extends Host {
     return this.flush();
   }
 
-  #die({ disk, share }: CrashPoint): NodeEffects {
+  #die({ disk, share }: Pick<CrashPoint, 'disk' | 'share'>): NodeEffects {
     // Half of the crashes leave the process time to reject its callers, as a shutdown or a failed write does.
     if (share >= 0.5)
       for (const event of this.#hosted.step([{ type: 'close' }]).output) this.#onOutput(event);
@@ -170,7 +187,7 @@ export class ReplicaNode extends Host {
     else if (output.type === 'performed') this.#onPerformed(output.answer);
     else if (output.type === 'failed') this.options.checker?.stopped(this.options.index, output.failure);
     else if ('ticket' in output) {
-      this.#callers.get(output.ticket)!(output);
+      this.#callers.get(output.ticket)?.(output);
       this.#callers.delete(output.ticket);
     }
   }

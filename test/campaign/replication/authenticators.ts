@@ -1,4 +1,5 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import { MAX_BANKS } from '../../../src/protocol/config/manifest.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../../../src/replication/engine/authenticator.js';
 
 /**
@@ -6,13 +7,17 @@ import { type Authenticator, SIGNATURE_LENGTH } from '../../../src/replication/e
  * statement and the signer. Simulated replicas cannot forge them, because each has only its own
  * authenticator, and a signature fails for any other statement or signer. They prove nothing outside a
  * simulation.
+ * @param manifest the number of the manifest, from 0. Each has its own keys.
  */
-export function simulatedAuthenticators(replicas: number): readonly Authenticator[] {
+export function simulatedAuthenticators(replicas: number, manifest = 0): readonly Authenticator[] {
+  const first = manifest * MAX_BANKS;
   const expected = new Uint8Array(SIGNATURE_LENGTH);
   return Array.from({ length: replicas }, (_, own) => ({
-    sign: (statement) => checksum(own, statement, new Uint8Array(SIGNATURE_LENGTH)),
+    sign: (statement) => checksum(first + own, statement, new Uint8Array(SIGNATURE_LENGTH)),
     verify: (replica, statement, signature) =>
-      replica >= 0 && replica < replicas && equalBytes(checksum(replica, statement, expected), signature),
+      replica >= 0 &&
+      replica < replicas &&
+      equalBytes(checksum(first + replica, statement, expected), signature),
   }));
 }
 

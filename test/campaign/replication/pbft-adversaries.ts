@@ -4,6 +4,7 @@ import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { frameEngineMessage } from '../../../src/replication/log/messages.js';
+import { isSignedByQuorum } from '../../../src/replication/pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from '../../../src/replication/pbft/context.js';
 import {
   type ClaimProofs,
@@ -251,6 +252,8 @@ const slanderer: CampaignAdversary = ({ scenario, random }) => {
 
 /** PBFT as campaigns configure it, with its own adversaries. */
 export const PBFT: CampaignEngine = {
+  isProven: (checkpoint, { replicas }, keys) =>
+    isSignedByQuorum(new PbftCommittee(0, replicas, keys), checkpoint),
   create(scenario, _, authenticator) {
     const { pace, window, kept } = scenario;
     return pbft({

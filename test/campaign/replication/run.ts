@@ -38,7 +38,7 @@ export interface ReplicationVerdict {
  * The time allowed after healing for everything to finish everywhere: several rounds of elections and
  * retries.
  */
-const LIVENESS_TIMEOUT_MS = 300_000;
+export const LIVENESS_TIMEOUT_MS = 300_000;
 const MAX_EVENTS = 200_000;
 
 /**
@@ -130,7 +130,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   };
 }
 
-function behaviorsOf(engine: CampaignEngine, context: CampaignContext): Map<string, ReplicaBehavior> {
+/** Creates the adversaries of one Byzantine replica, by name. */
+export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): Map<string, ReplicaBehavior> {
   const known = { ...engine.adversaries, ...GENERIC_ADVERSARIES };
   const { adversaries } = context.scenario.byzantine.find(({ replica }) => replica === context.index)!;
   for (const option of adversaries)

@@ -1,6 +1,6 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { EngineFactory } from '../../../src/replication/engine/engine.js';
+import type { Checkpoint, EngineFactory } from '../../../src/replication/engine/engine.js';
 import type { CrashPoint } from '../../../src/sim/hosts/host.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -49,6 +49,8 @@ export type CampaignAdversary = ReplicaAdversary<ReplicationScenario>;
 export interface CampaignEngine extends CheckedEngine {
   /** Configures the engine of one replica. The authenticator signs for that replica alone. */
   create(scenario: ReplicationScenario, replica: number, authenticator: Authenticator): EngineFactory;
+  /** Verifies the proof of a stable checkpoint, if the engine signs them. */
+  isProven?(checkpoint: Checkpoint, cluster: ReplicaCluster, keys: Authenticator): boolean;
   /** The first view in which the engine orders entries. A later one counts as a view change. Default: 0. */
   readonly firstView?: number;
   /** The adversaries that are specific to this engine, by name. The generic ones apply to every engine. */

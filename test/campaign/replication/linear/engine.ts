@@ -2,6 +2,8 @@ import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../../src/crypto/encoding/encoding.js';
 import { maxFaults } from '../../../../src/protocol/config/quorum.js';
 import { digestOf } from '../../../../src/replication/linear/block.js';
+import { isCertified } from '../../../../src/replication/linear/checkpoints.js';
+import { votersOf } from '../../../../src/replication/linear/context.js';
 import { verifyLinearProof } from '../../../../src/replication/linear/evidence.js';
 import { linear } from '../../../../src/replication/linear/linear.js';
 import type { LinearMessage } from '../../../../src/replication/linear/messages.js';
@@ -13,9 +15,9 @@ import { simulatedKeys, simulatedVote } from './keys.js';
 
 /** The linear engine as campaigns configure it. For one seed in five, votes go to all replicas. */
 export const LINEAR: CampaignEngine = {
-  create: ({ seed, replicas, kept, pace, window }, _, authenticator) =>
+  create: ({ seed, replicas, manifest, kept, pace, window }, _, authenticator) =>
     linear({
-      ...simulatedKeys(replicas),
+      ...simulatedKeys(replicas, manifest),
       sign: (digest) => simulatedVote(authenticator, digest),
       timeout: 5000 * pace,
       heartbeat: Math.max(400, 2000 * pace),
@@ -26,7 +28,11 @@ export const LINEAR: CampaignEngine = {
   maxByzantine: maxFaults,
   adversaries: LINEAR_ADVERSARIES,
   votes: (message, _, { replicas }) => votesIn(decode(wireOf(replicas), message)),
-  convicts: (proof, { replicas }) => verifyLinearProof(simulatedKeys(replicas), proof),
+  convicts: (proof, { replicas, manifest }) => verifyLinearProof(simulatedKeys(replicas, manifest), proof),
+  isProven(checkpoint, { replicas, manifest }) {
+    const keys = simulatedKeys(replicas, manifest);
+    return isCertified(votersOf(keys.manifest), keys.bls, checkpoint);
+  },
 };
 
 /**

@@ -49,8 +49,9 @@ export class LinearForger {
   constructor(
     private readonly context: Pick<CampaignContext, 'index' | 'keys'>,
     replicas: number,
+    manifest = 0,
   ) {
-    this.#keys = simulatedKeys(replicas);
+    this.#keys = simulatedKeys(replicas, manifest);
     this.voters = votersOf(this.#keys.manifest);
     this.all = [...this.voters.keys.keys()];
   }
@@ -181,7 +182,7 @@ export interface LinearBehavior {
 export const linearAdversary =
   (behavior: (forger: LinearForger, context: CampaignContext) => LinearBehavior): CampaignAdversary =>
   (context) => {
-    const forger = new LinearForger(context, context.scenario.replicas);
+    const forger = new LinearForger(context, context.scenario.replicas, context.scenario.manifest);
     const { send, onMessage } = behavior(forger, context);
     return {
       send(outbound) {

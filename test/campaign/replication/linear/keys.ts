@@ -6,7 +6,7 @@ import type { LinearKeys } from '../../../../src/replication/linear/context.js';
 import { simulatedAuthenticators } from '../authenticators.js';
 
 const publicKeys: ProvenKey[] = [];
-const known = new Map<number, LinearKeys>();
+const known = new Map<string, LinearKeys>();
 
 /** Returns a simulated signature with the length of a BLS signature. */
 export const simulatedVote = (authenticator: Authenticator, digest: Uint8Array): Uint8Array =>
@@ -16,11 +16,12 @@ export const simulatedVote = (authenticator: Authenticator, digest: Uint8Array):
  * Returns keys under which {@link simulatedVote} verifies. An aggregate is the bytewise sum of its parts, and
  * the backend has only the methods that the engine calls. They prove nothing outside a simulation.
  */
-export function simulatedKeys(replicas: number): LinearKeys {
-  if (known.has(replicas)) return known.get(replicas)!;
+export function simulatedKeys(replicas: number, manifestNumber = 0): LinearKeys {
+  const name = `${replicas}/${manifestNumber}`;
+  if (known.has(name)) return known.get(name)!;
   while (publicKeys.length < replicas)
     publicKeys.push(ProvenKey.ofSecret(concatBytes(new Uint8Array(24), uint64(publicKeys.length + 1))));
-  const signers = simulatedAuthenticators(replicas);
+  const signers = simulatedAuthenticators(replicas, manifestNumber);
   const aggregateVerify: Bls['aggregateVerify'] = (keys, messages, signature) =>
     equalBytes(signature, sum(keys.map((key, i) => signers[publicKeys.indexOf(key)]!.sign(messages[i]!))));
   const bls: Partial<Bls> = {
@@ -39,8 +40,8 @@ export function simulatedKeys(replicas: number): LinearKeys {
     faults: maxFaults(replicas),
     keys: publicKeys.slice(0, replicas),
   };
-  known.set(replicas, { manifest, bls: bls as Bls });
-  return known.get(replicas)!;
+  known.set(name, { manifest, bls: bls as Bls });
+  return known.get(name)!;
 }
 
 function sum(parts: readonly Uint8Array[]): Uint8Array {

@@ -1,0 +1,100 @@
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { CONSENT_KIND, type LogConfiguration } from '../../../../src/replication/operations/configuration.js';
+import { decodeEntry, encodeEntry } from '../../../../src/replication/operations/entry.js';
+import { type SignedBatch, signBatch } from '../../../../src/replication/operations/operation.js';
+import type { BatchResult } from '../../../../src/replication/operations/task.js';
+import { ReplicationChecker } from '../../../../src/sim/replication/checker.js';
+
+const UNSIGNED = { sign: () => new Uint8Array(64) };
+
+/**
+ * The checker for the replicas of one manifest. It passes their entries to the checker of the whole log, with
+ * each bank under its stable number, so that order, exactly-once execution and the state are checked across
+ * manifests. It counts the consents itself, and checks that the log closes exactly where a quorum has them.
+ */
+export class ManifestChecker extends ReplicationChecker {
+  /** The index of the entry that closed the log under this manifest, or null. */
+  closedAt: number | null = null;
+  /** The payload of each bank's latest consent, with the number of its batch. */
+  readonly #consents = new Map<number, { readonly number: number; readonly payload: string }>();
+  /** The positions of the consents in each entry. */
+  readonly #consentsIn = new Map<number, readonly boolean[]>();
+
+  constructor(
+    private readonly log: ReplicationChecker,
+    private readonly configuration: LogConfiguration,
+    private readonly previous: ManifestChecker | undefined,
+  ) {
+    super();
+  }
+
+  override committed(replica: number, index: number, payload: Uint8Array): void {
+    // An engine may order more entries before the replicas have seen that the log is closed.
+    if (this.closedAt !== null && index > this.closedAt) return;
+    if (this.previous && index <= (this.previous.closedAt ?? Number.POSITIVE_INFINITY))
+      this.#alarm(`${this.#node(replica)} commits entry ${index}, which the previous manifest may use`);
+    const batches = decodeEntry(payload);
+    const consents = batches.map(({ batch }) => batch.operations[0]?.kind === CONSENT_KIND);
+    const renamed = batches.map(({ batch }, i) =>
+      signBatch({ ...batch, bank: this.#node(batch.bank), ...(consents[i] && { operations: [] }) }, UNSIGNED),
+    );
+    this.log.committed(this.#node(replica), index, batches.length > 0 ? encodeEntry(renamed) : payload);
+    if (this.#consentsIn.has(index)) return;
+    this.#consentsIn.set(index, consents);
+    for (const signed of batches.filter((_, i) => consents[i]))
+      if (this.#count(signed)) this.closedAt = index;
+  }
+
+  /** Records a consent, and returns whether a quorum now names one successor of this manifest. */
+  #count({ batch: { bank, number, operations } }: SignedBatch): boolean {
+    const payload = toHex(operations[0]!.payload);
+    if (!payload.startsWith(toHex(this.configuration.id))) return false;
+    if (number > (this.#consents.get(bank)?.number ?? 0)) this.#consents.set(bank, { number, payload });
+    const equal = [...this.#consents.values()].filter((each) => each.payload === payload);
+    return equal.length >= this.configuration.quorum;
+  }
+
+  override executed(
+    replica: number,
+    index: number,
+    results: readonly BatchResult[],
+    root: Uint8Array | null,
+  ): void {
+    const node = this.#node(replica);
+    if (this.closedAt !== null && index > this.closedAt) {
+      this.#alarm(`${node} executes entry ${index} after the log was closed`);
+      return;
+    }
+    if (index === this.closedAt && !root) this.#alarm(`${node} has no final checkpoint at entry ${index}`);
+    const renamed = results.map((result, i) => ({
+      ...result,
+      bank: this.#node(result.bank),
+      ...(this.#consentsIn.get(index)![i] && result.outcomes && { outcomes: [] }),
+    }));
+    this.log.executed(node, index, renamed, root);
+  }
+
+  override checkpoint(replica: number, index: number, root: Uint8Array): void {
+    this.log.checkpoint(this.#node(replica), index, root);
+  }
+
+  override stopped(replica: number, failure: unknown): void {
+    this.log.stopped(this.#node(replica), failure);
+  }
+
+  /** Checks the index after which a replica's engine starts under this manifest. */
+  started(node: number, base: number): void {
+    if (base !== this.previous?.closedAt)
+      this.#alarm(
+        `${node} continues from entry ${base}, but the log was closed at ${this.previous?.closedAt}`,
+      );
+  }
+
+  #node(replica: number): number {
+    return Number(this.configuration.banks[replica]);
+  }
+
+  #alarm(what: string): void {
+    this.log.violations.push(`reconfiguration: ${what}`);
+  }
+}
