@@ -75,6 +75,7 @@ export {
   MAX_MESSAGE,
   MAX_PAYLOAD,
 } from './engine/engine.js';
+export type { ReplicaLogError } from './host/first-start.js';
 export type { LogReconfigurationError } from './host/reconfiguration.js';
 export type { LinearKeys, LinearSettings } from './linear/context.js';
 export { verifyLinearProof } from './linear/evidence.js';

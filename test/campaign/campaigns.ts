@@ -111,6 +111,7 @@ function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
     run(scenario) {
       const reconfigured = scenario.manifests && runReconfiguration(scenario, engine);
       const verdict = reconfigured ?? runReplication(scenario, engine);
+      const { storeLoss } = scenario;
       const coverage = {
         'a view change': verdict.views > (engine.firstView ?? 0),
         'evidence against a replica': verdict.proven.length > 0,
@@ -119,6 +120,11 @@ function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
         'a reconfiguration': reconfigured !== undefined,
         'a new member': (reconfigured?.joined ?? 0) > 0,
         'a final checkpoint from a peer': (reconfigured?.overtaken ?? 0) > 0,
+        'a lost disk': storeLoss?.backupAtMs === null,
+        'a restored backup': typeof storeLoss?.backupAtMs === 'number',
+        'an undeclared loss': storeLoss?.declared === false,
+        'a replica that stops on a rolled-back store': verdict.noticedLoss,
+        'a rejoined replica whose vote is needed': verdict.votedAgain,
       };
       return { ...verdict, coverage };
     },
@@ -130,6 +136,10 @@ function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
       'a state transfer': 0.1,
       'a reconfiguration': 0.15,
       'a new member': 0.05,
+      'a lost disk': 0.05,
+      'a restored backup': 0.05,
+      'an undeclared loss': 0.04,
+      'a rejoined replica whose vote is needed': 0.05,
     },
   };
 }

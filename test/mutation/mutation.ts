@@ -64,6 +64,7 @@ export interface ScriptedCampaign {
     | 'oprf-node'
     | 'oprf-protocol'
     | 'overrides'
+    | 'rejoining'
     | 'runs'
     | 'signer';
   /** The attack's title, or its beginning. */

@@ -18,6 +18,7 @@ const SCRIPTED = {
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
+  rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   overrides: ['attacks/overrides.ts', 'overrideAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
 };

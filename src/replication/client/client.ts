@@ -92,8 +92,8 @@ export interface ClientEffects {
   timer(id: string, after: number | null): void;
   resolve(ticket: number, outcomes: readonly OperationOutcome[]): void;
   reject(ticket: number, error: ConcordatError): void;
-  /** Reports that an empty batch of this incarnation was executed after the log had been lost. */
-  recovered(): void;
+  /** Reports that a batch was executed which this client signed after the last loss of its log, if any. */
+  executed(): void;
 }
 
 /** A batch that was signed and has no result yet. */
@@ -144,13 +144,21 @@ export class Client {
   ) {
     const sent = new Map<number, SignedBatch>();
     for (const entry of options.log.map((bytes) => decode(entryCodec, bytes))) this.#replay(entry, sent);
-    if (options.isLogLost || this.#lostThrough === null) {
-      const entry: Entry = { type: 'lost', through: null };
-      this.#persist(entry);
-      this.#replay(entry, sent);
-    }
-    for (const signed of sent.values()) this.#reopen(signed);
+    if (options.isLogLost || this.isRecovering) this.onLogLost();
+    else for (const signed of sent.values()) this.#reopen(signed);
     this.onStateReplaced();
+  }
+
+  /** Whether the log was lost, and no batch that was signed since then has been executed. */
+  get isRecovering(): boolean {
+    return this.#lostThrough === null;
+  }
+
+  /** Begins the recovery from a lost log. No batch may be open. */
+  onLogLost(): void {
+    const entry: Entry = { type: 'lost', through: null };
+    this.#persist(entry);
+    this.#replay(entry, new Map());
   }
 
   #replay(entry: Entry, sent: Map<number, SignedBatch>): void {
@@ -277,22 +285,23 @@ export class Client {
     return { status: open && shortDigest(open.digest) === digest ? 'pending' : 'unknown' };
   }
 
-  /** Signs and sends the queued batches, as far as the window allows. */
-  flush(): void {
-    if (this.#lostThrough === null) {
-      // The state may be far behind. If it is, a number's result may have expired unseen, which would leave the
-      // fate of real operations unknown.
-      if (this.#open.size === 0) this.#sign(this.#highest + 1, { parts: [], operations: [], atomic: false });
-      return;
-    }
-    for (;;) {
+  /**
+   * Signs and sends the queued batches, as far as the window allows.
+   * @param needsNonces whether to keep an empty batch open when there is no other. Its incarnation makes it a nonce.
+   */
+  flush(needsNonces = false): void {
+    // During the recovery the state may be far behind. If it is, a number's result may have expired unseen,
+    // which would leave the fate of real operations unknown.
+    while (!this.isRecovering) {
       const number = this.#highest + 1;
       const oldest = this.#open.keys().next().value ?? number;
       const batch =
         number < oldest + BATCH_WINDOW && this.#batcher.take(this.#open.size < MAX_OPEN_FOR_PARTIAL);
-      if (!batch) return;
+      if (!batch) break;
       this.#sign(number, batch);
     }
+    if ((needsNonces || this.isRecovering) && this.#open.size === 0)
+      this.#sign(this.#highest + 1, { parts: [], operations: [], atomic: false });
   }
 
   #sign(number: number, { parts, operations, atomic }: BatchContents): void {
@@ -366,7 +375,8 @@ export class Client {
       this.#batcher.requeue(batch);
     }
     this.#close(number);
-    if (isOurs && this.#lostThrough === null) this.#recover();
+    if (isOurs && this.isRecovering) this.#recover();
+    if (isOurs) this.effects.executed();
   }
 
   /** Handles an executed batch of this bank that is not in the log. Only a known loss can explain it. */
@@ -388,7 +398,6 @@ export class Client {
   #recover(): void {
     this.#lostThrough = this.#highest + BATCH_WINDOW;
     this.#persist({ type: 'lost', through: this.#lostThrough });
-    this.effects.recovered();
   }
 
   #close(number: number): void {

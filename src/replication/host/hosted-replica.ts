@@ -5,8 +5,9 @@
  * (`ReplicaNode`) both drive it, so campaigns test the code that a bank runs.
  */
 
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { quorum } from '../../protocol/config/quorum.js';
 import { Outbox, type StepEffects } from '../../protocol/wire/effects.js';
 import { Client, type ClientEffects, RETRY_TIMER } from '../client/client.js';
 import {
@@ -33,6 +34,7 @@ import type { OperationOutcome } from '../operations/outcome.js';
 import type { ExecutorTask, TaskAnswer } from '../operations/task.js';
 import { type AuditAnchor, checkpointOf } from '../state/layout.js';
 import type { ReplicaStore } from '../state/store.js';
+import { expectLog, FIRST_START_TIMER, FirstStart, rolledBack } from './first-start.js';
 import {
   IDLE_ENGINE,
   otherSuccessor,
@@ -57,13 +59,25 @@ export interface HostedReplicaOptions
   readonly consortium: Uint8Array;
   /** The number of operations between checkpoints. It must be the same at all replicas. */
   readonly interval?: number;
-  /** Pass `lost` if the store was restored from a backup or replaced by an empty one. */
-  readonly log?: 'new' | 'existing' | 'lost';
+  /**
+   * The state in which the caller expects to find the store.
+   *
+   * - `new`: it is empty, because this replica has never run.
+   * - `existing`: it holds everything that this replica has written.
+   * - `lost`: it was restored from a backup, or replaced by an empty one. The replica catches up, and abstains
+   * until it has rejoined. Pass this for one start only.
+   *
+   * By default a store with a log counts as `existing`. With an empty one the replica asks its peers whether it
+   * has run before, and waits for a quorum. No default can recognize a backup, so always declare that.
+   */
+  readonly log?: 'new' | 'existing' | 'lost' | undefined;
 }
 
 /** An event for a {@link HostedReplica}. */
 export type HostInput =
-  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'submit' }>
+  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'nonce-ordered' | 'start' | 'submit' }>
+  /** Starts the replica, once and before any other input. */
+  | { readonly type: 'start' }
   /** Untrusted bytes from replica `from` of the manifest with this id, by default the one in force. */
   | {
       readonly type: 'message';
@@ -132,6 +146,9 @@ export class HostedReplica {
   #replica: Replica;
   readonly #reconfigurer: Reconfigurer;
   readonly #client: Client;
+  #firstStart: FirstStart;
+  /** The messages that arrived while the replica was asking whether it has run before. */
+  readonly #held: HostInput[] = [];
   readonly #log: SharedLog;
   readonly #outbox = new Outbox<HostOutput>();
   /** The tasks of this step. They must wait until its log entries are written. */
@@ -147,6 +164,8 @@ export class HostedReplica {
   /** The ticket of the `reconfigure` input that waits for its result. */
   #successorTicket = CONSENT_TICKET;
   #isStarted = false;
+  /** Whether a batch of this bank was executed since the last commit. Each one is a nonce. */
+  #hasNonce = false;
   #shouldCompact = false;
   #intact = true;
   #stopped = false;
@@ -155,7 +174,7 @@ export class HostedReplica {
 
   /**
    * Restores a replica from its store.
-   * @throws `EngineError`, `StoreError` or `ClientError`
+   * @throws `EngineError`, `StoreError`, `ClientError` or `ReplicaLogError`
    */
   constructor(private options: HostedReplicaOptions) {
     const { store, index, authenticator, random } = options;
@@ -171,6 +190,12 @@ export class HostedReplica {
       submit: (consent) => this.#client.submit(CONSENT_TICKET, { operations: [consent] }),
     });
     this.#replica = this.#createReplica(entries.replica);
+    const isEmpty = Object.values(entries).every(({ length }) => length === 0);
+    expectLog(options.log, isEmpty, this.#quorum < options.replicas);
+    this.#firstStart = this.#createFirstStart(isEmpty && options.log === undefined);
+    // The first write leaves entries in the log even if the replica signs nothing, which marks the store as used.
+    this.#shouldCompact = isEmpty;
+    if (isEmpty || options.log === 'lost') this.#log.requireSync();
     this.#client = new Client(
       {
         bank: index,
@@ -184,6 +209,33 @@ export class HostedReplica {
       },
       this.#clientEffects(),
     );
+    // The caller passes `lost` only once, so it must be durable when the constructor returns.
+    if (options.log === 'lost') {
+      this.#log.commit();
+      this.#log.sync();
+    }
+  }
+
+  /** The size of the engine's quorums. A replica that has no engine yet takes the manifest's. */
+  get #quorum(): number {
+    const { configuration, replicas } = this.options;
+    return this.#reconfigurer.isJoining ? configuration!.quorum : quorum(replicas, this.maxByzantine);
+  }
+
+  #createFirstStart(mustAsk: boolean): FirstStart {
+    const { index, replicas } = this.options;
+    return new FirstStart({ index, replicas, quorum: this.#quorum }, mustAsk, {
+      send: (to, bytes) => this.#outbox.send(to, bytes),
+      timer: (id, after) => this.#outbox.timer(id, after),
+      hasCommitted: () => {
+        const { earlier, isJoining } = this.#reconfigurer;
+        return !isJoining && this.#replica.status.committed > (earlier.at(-1)?.header.index ?? 0);
+      },
+      start: (log) => {
+        if (log === 'lost') this.#client.onLogLost();
+        for (const input of [{ type: 'start' } as const, ...this.#held.splice(0)]) this.#handle(input);
+      },
+    });
   }
 
   #clientEffects(): ClientEffects {
@@ -211,7 +263,9 @@ export class HostedReplica {
             event: { type: 'refused-submission', code: detail.reason },
           });
       },
-      recovered: () => {},
+      executed: () => {
+        this.#hasNonce = true;
+      },
     };
   }
 
@@ -221,7 +275,9 @@ export class HostedReplica {
   }
 
   get status(): ReplicaHostStatus {
-    return { ...this.#replica.status, intact: this.#intact, joining: this.#reconfigurer.isJoining };
+    const { status } = this.#replica;
+    const abstains = status.abstains || this.#firstStart.isAsking || this.#client.isRecovering;
+    return { ...status, abstains, intact: this.#intact, joining: this.#reconfigurer.isJoining };
   }
 
   /** The checkpoint at which the log is closed under the manifest in force, once it is stable. */
@@ -275,7 +331,7 @@ export class HostedReplica {
       const restart = this.#dueRestart;
       if (restart && !this.#stopped) this.#restart(restart);
       for (const input of inputs) if (!this.#stopped) this.#handle(input);
-      if (!this.#stopped) this.#commit();
+      if (!this.#stopped && this.#isStarted) this.#commit();
     } catch (failure) {
       this.#stopped = true;
       this.#failure = failure;
@@ -297,7 +353,12 @@ export class HostedReplica {
   #handle(input: HostInput): void {
     switch (input.type) {
       case 'start':
-        this.#stepReplica(input);
+        if (this.#firstStart.isAsking) {
+          this.#firstStart.ask();
+          break;
+        }
+        // A nonce that was executed under an earlier manifest shows that the loss preceded this engine.
+        this.#stepReplica({ type: 'start', lost: this.#client.isRecovering });
         this.#replay();
         this.#client.start();
         this.#reconfigurer.start();
@@ -317,13 +378,14 @@ export class HostedReplica {
         if (this.#checkpointTickets.has(input.ticket)) this.#client.submitEmpty(input.ticket);
         break;
       case 'message':
-        if (!this.#reconfigurer.intercept(input.from, input.bytes, input.manifest)) this.#stepReplica(input);
+        this.#onMessage(input);
         break;
       case 'reconfigure':
         this.#consent(input.ticket, input.successor);
         break;
       case 'timer':
         if (input.id.startsWith(RETRY_TIMER)) this.#client.onTimer(input.id);
+        else if (input.id === FIRST_START_TIMER) this.#firstStart.ask();
         else if (input.id === RECONFIGURATION_TIMER) this.#reconfigurer.onTimer();
         else this.#stepReplica(input);
         break;
@@ -336,7 +398,7 @@ export class HostedReplica {
       case 'abort':
         throw input.failure;
       default:
-        this.#stepReplica(input);
+        if (this.#isStarted) this.#stepReplica(input);
     }
   }
 
@@ -355,6 +417,14 @@ export class HostedReplica {
       this.#checkpointTickets.delete(ticket);
       this.#answer(ticket, []);
     }
+  }
+
+  #onMessage(input: Extract<HostInput, { readonly type: 'message' }>): void {
+    const { from, bytes, manifest } = input;
+    const isInForce = !manifest || equalOrAbsent(manifest, this.options.configuration?.id ?? null);
+    if (isInForce ? this.#firstStart.intercept(from, bytes) : !this.#isStarted) return;
+    if (!this.#isStarted) this.#held.push(input);
+    else if (!this.#reconfigurer.intercept(from, bytes, manifest)) this.#stepReplica(input);
   }
 
   #createReplica(log: readonly Uint8Array[]): Replica {
@@ -400,6 +470,7 @@ export class HostedReplica {
     this.#client.reconfigure({ bank: index, authenticator, records: this.#executor.records });
     this.#shouldCompact = true;
     if (restart.setup) {
+      this.#firstStart = this.#createFirstStart(false);
       this.#outbox.output({ type: 'reconfigured', manifest: successor!.id });
       this.#answer(this.#successorTicket, []);
     }
@@ -451,7 +522,10 @@ export class HostedReplica {
 
   /** Batches this step's submissions and writes its log entries, which releases its tasks. */
   #commit(): void {
-    this.#client.flush();
+    if (this.#hasNonce && this.#replica.status.abstains)
+      this.#stepReplica({ type: 'nonce-ordered', index: this.#executor.applied });
+    this.#hasNonce = false;
+    this.#client.flush(this.#replica.status.abstains);
     if (this.#shouldCompact)
       this.#log.replace({
         replica: this.#replica.compact(),
@@ -486,6 +560,7 @@ export class HostedReplica {
     }
     for (const event of output) {
       this.#outbox.output({ type: 'replica', event });
+      if (event.type === 'rolled-back') throw rolledBack(event.evidence);
       if (event.type === 'task') this.#newTasks.push(event.task);
       if (event.type === 'stable' || event.type === 'restored') this.#onStable(event.checkpoint);
     }

@@ -47,8 +47,8 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
 
 /** An event that the host passes to a {@link Replica}. */
 export type ReplicaInput =
-  /** Starts the replica, once and before any other input. */
-  | { readonly type: 'start' }
+  /** Starts the replica, once and before any other input, or lets it rejoin. See `EngineInput`. */
+  | Extract<EngineInput, { readonly type: 'start' | 'nonce-ordered' }>
   /** Untrusted bytes from replica `from`. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A batch of this replica's own bank. Its result appears in an `executed` output. */
@@ -273,6 +273,7 @@ export class Replica {
       case 'answer':
         this.#onAnswer(input.answer);
         return;
+      case 'nonce-ordered':
       case 'transfer':
         this.#stepEngine(input);
     }

@@ -122,7 +122,11 @@ export class ByzantineReplica implements SimNode {
           },
           compact: () => engine.compact(),
           step: (input) => {
-            if (input.type !== 'propose') return engine.step(input);
+            if (input.type !== 'propose') {
+              // The adversaries and the twin sign behind the core's back, which must not stop it.
+              const effects = engine.step(input);
+              return { ...effects, output: effects.output.filter(({ type }) => type !== 'rolled-back') };
+            }
             const payload = this.#rewriteProposal(input.payload);
             return payload
               ? engine.step({ ...input, payload })

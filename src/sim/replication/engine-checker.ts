@@ -40,6 +40,8 @@ export class EngineChecker {
   readonly #votes = new Map<string, string>();
   readonly #views = new Map<number, number>();
   readonly #settled = new Map<number, string>();
+  /** The honest replicas that run on a rolled-back store without having been told. They count as faulty. */
+  readonly #excused = new Set<number>();
   #checked = 0;
 
   constructor(
@@ -49,6 +51,12 @@ export class EngineChecker {
     private readonly violations: string[],
   ) {}
 
+  /** Notes that a replica has lost its store. After a declared loss it must still never contradict its votes. */
+  onStoreLost(replica: number, declared: boolean): void {
+    this.#views.delete(replica);
+    if (!declared) this.#excused.add(replica);
+  }
+
   /** Checks the messages that an honest replica has sent to its peers. */
   onSent(replica: number, messages: readonly OutboundMessage[]): void {
     for (const [i, { bytes }] of messages.entries()) {
@@ -56,7 +64,7 @@ export class EngineChecker {
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);
-      if (!message) continue;
+      if (!message || this.#excused.has(replica)) continue;
       for (const { slot, value, settles } of this.engine.votes!(message, replica, this.cluster)) {
         const key = `${replica}/${slot}`;
         if ((this.#votes.get(key) ?? value) !== value)
@@ -86,7 +94,10 @@ export class EngineChecker {
       this.#views.set(replica, output.view);
     } else if (output.type === 'proven') {
       this.proven.add(output.replica);
-      if (this.cluster.byzantine.every((each) => each.replica !== output.replica))
+      if (
+        !this.#excused.has(output.replica) &&
+        this.cluster.byzantine.every((each) => each.replica !== output.replica)
+      )
         this.violations.push(
           `accusation: ${replica} has a proof of ${output.fault} against honest ${output.replica}`,
         );

@@ -21,7 +21,9 @@ import { WriteCache } from './write-cache.js';
 
 /** The options of a {@link ReplicaNode}. */
 export interface ReplicaNodeOptions
-  extends Omit<HostedReplicaOptions, 'store' | 'consortium' | 'machine' | 'roles'> {
+  extends Omit<HostedReplicaOptions, 'store' | 'consortium' | 'machine' | 'roles' | 'log'> {
+  /** Whether the replica starts without being told that it is new, and so asks its peers. */
+  readonly asksPeers?: boolean | undefined;
   /** The invariant checker of the operations log. Null for the core of a Byzantine replica. */
   readonly checker: ReplicationChecker | null;
   /**
@@ -44,12 +46,26 @@ export type SubmissionResult =
   /** The process died, so the caller heard nothing. */
   | { readonly type: 'crashed' };
 
+/** A consistent copy of a replica's store. */
+export interface StoreBackup {
+  readonly values: ReadonlyMap<string, Uint8Array | null>;
+  readonly log: readonly Uint8Array[];
+}
+
 const CONSORTIUM = new Uint8Array(32);
 
 /** A store whose write-ahead log is a simulated one. */
 class SimulatedStore extends MemoryStore {
+  /** The latest value of every name that was ever written, for backups. */
+  readonly written = new Map<string, Uint8Array | null>();
+
   constructor(private readonly entries: DurableEntries) {
     super();
+  }
+
+  override transact(changes: ReadonlyMap<string, Uint8Array | null>): void {
+    super.transact(changes);
+    for (const name of changes.keys()) this.written.set(name, this.get(name));
   }
 
   override log(): DurableEntries {
@@ -64,7 +80,12 @@ class SimulatedStore extends MemoryStore {
 export class ReplicaNode extends Host {
   /** The number of completed state transfers. */
   restored = 0;
+  /** Handles a failure that has stopped the replica. Returns false to have it reported as a violation. */
+  onFailure: (failure: unknown) => boolean = () => false;
+  #disk!: SimulatedStore;
   #store = this.#emptyStore();
+  /** The option `log` for a start on an empty or replaced store. */
+  #statedLog: HostedReplicaOptions['log'];
   #hosted!: HostedReplica;
   /** The inputs that wait until the executor's tasks are done. It is empty if there are no tasks. */
   #inbox: HostInput[] = [];
@@ -76,6 +97,7 @@ export class ReplicaNode extends Host {
 
   constructor(protected options: ReplicaNodeOptions) {
     super(options.crashes, options.mayCrash);
+    this.#statedLog = options.asksPeers ? undefined : 'new';
   }
 
   get executor(): Executor {
@@ -92,7 +114,10 @@ export class ReplicaNode extends Host {
 
   start(): NodeEffects {
     const rules = { machine: PAYMENT_MACHINE, roles: null, consortium: CONSORTIUM };
-    this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store });
+    const log = this.#statedLog === 'lost' || this.log.entries.length === 0 ? this.#statedLog : 'existing';
+    this.#crash = undefined;
+    this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store, log });
+    if (log === 'lost') this.#statedLog = undefined;
     this.#inbox = [];
     return this.enqueue({ type: 'start' });
   }
@@ -125,9 +150,30 @@ export class ReplicaNode extends Host {
     return this.#die({ share: 1 });
   }
 
+  backUp(): StoreBackup {
+    return { values: new Map(this.#disk.written), log: [...this.log.entries] };
+  }
+
+  /**
+   * Replaces the store of a stopped process by a backup, or by an empty one.
+   * @param log the option for the next start
+   */
+  replaceStore(backup: StoreBackup | null, log: 'lost' | undefined): void {
+    this.#dropCallers();
+    this.#statedLog = log;
+    this.#store = this.#emptyStore();
+    this.#disk.transact(backup?.values ?? new Map());
+    this.log.replace(backup?.log ?? []);
+  }
+
+  #dropCallers(): void {
+    for (const onResult of this.#callers.values()) onResult({ type: 'crashed' });
+    this.#callers.clear();
+  }
+
   #emptyStore(): WriteCache {
     const { log } = this;
-    const disk = new SimulatedStore({
+    this.#disk = new SimulatedStore({
       get entries() {
         return log.entries;
       },
@@ -139,7 +185,7 @@ export class ReplicaNode extends Host {
         if (this.#crash?.during !== 'persist' || this.#crash.share >= 0.5) log.replace(entries);
       },
     });
-    return new WriteCache(disk, () => this.#crash?.during !== 'persist');
+    return new WriteCache(this.#disk, () => this.#crash?.during !== 'persist');
   }
 
   /** Turns a step's effects into those of the world, in which a replica's index is its address by default. */
@@ -172,8 +218,7 @@ export class ReplicaNode extends Host {
     // Half of the crashes leave the process time to reject its callers, as a shutdown or a failed write does.
     if (share >= 0.5)
       for (const event of this.#hosted.step([{ type: 'close' }]).output) this.#onOutput(event);
-    for (const onResult of this.#callers.values()) onResult({ type: 'crashed' });
-    this.#callers.clear();
+    this.#dropCallers();
     // Two crashes in three are power failures, which lose some or all of the writes since the last sync.
     this.#crash = undefined;
     const { random } = this.options;
@@ -185,8 +230,9 @@ export class ReplicaNode extends Host {
   #onOutput(output: HostOutput): void {
     if (output.type === 'replica') this.#onReplicaOutput(output.event);
     else if (output.type === 'performed') this.#onPerformed(output.answer);
-    else if (output.type === 'failed') this.options.checker?.stopped(this.options.index, output.failure);
-    else if ('ticket' in output) {
+    else if (output.type === 'failed') {
+      if (!this.onFailure(output.failure)) this.options.checker?.stopped(this.options.index, output.failure);
+    } else if ('ticket' in output) {
       this.#callers.get(output.ticket)?.(output);
       this.#callers.delete(output.ticket);
     }

@@ -14,6 +14,7 @@ import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
 import { History } from './history.js';
 import type { CampaignContext, CampaignEngine } from './scenario.js';
 import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
+import { StoreOperator, withStoreLoss } from './store-loss.js';
 
 /** The result of one run. */
 export interface ReplicationVerdict {
@@ -24,6 +25,10 @@ export interface ReplicationVerdict {
   readonly torn: number;
   /** The number of completed state transfers. */
   readonly restored: number;
+  /** Whether a replica stopped because it found that its store had been rolled back. */
+  readonly noticedLoss: boolean;
+  /** Whether a replica that had lost its store was needed for a quorum afterwards, and took part. */
+  readonly votedAgain: boolean;
   /** The number of ordered entries. */
   readonly entries: number;
   /** The replicas that an honest replica proved faulty. */
@@ -39,6 +44,8 @@ export interface ReplicationVerdict {
  * retries.
  */
 export const LIVENESS_TIMEOUT_MS = 300_000;
+/** The additional time for a replica to rejoin. PBFT orders a whole window for that, one entry at a time. */
+const REJOIN_TIMEOUT_MS = 600_000;
 const MAX_EVENTS = 200_000;
 
 /**
@@ -48,7 +55,7 @@ const MAX_EVENTS = 200_000;
 export function runReplication(scenario: ReplicationScenario, engine: CampaignEngine): ReplicationVerdict {
   const random = new Random(scenario.seed);
   const checker = new ReplicationChecker();
-  const { replicas, healsAtMs, taskMs, interval } = scenario;
+  const { replicas, healsAtMs, taskMs, interval, storeLoss, asksPeers } = scenario;
   const authenticators = simulatedAuthenticators(replicas);
   const engineChecker = new EngineChecker(scenario, engine, authenticators[0]!, checker.violations);
   const byzantine = new Set(scenario.byzantine.map(({ replica }) => replica));
@@ -71,7 +78,10 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     };
     if (!byzantine.has(index)) {
       const crashes = scenario.crashes.filter(({ bank }) => bank === index);
-      honest.set(index, new ReplicaNode({ ...common, engine: factory, checker, engineChecker, crashes }));
+      honest.set(
+        index,
+        new ReplicaNode({ ...common, engine: factory, checker, engineChecker, crashes, asksPeers }),
+      );
       return honest.get(index)!;
     }
     const behaviors = behaviorsOf(engine, { scenario, index, keys, random: chance, now: () => world.now });
@@ -99,19 +109,44 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
         random: random.fork(`client/${bank}`),
       }),
   );
+  const operator =
+    storeLoss && new StoreOperator(storeLoss, honest.get(storeLoss.replica)!, world, engineChecker);
+  const maxByzantine = engine.maxByzantine(replicas);
+  // With an abstaining replica beside f Byzantine ones, everything is promised except progress.
+  const mayStall = storeLoss !== undefined && byzantine.size > 0 && byzantine.size === maxByzantine;
+  const timeoutMs = mayStall
+    ? 30_000
+    : LIVENESS_TIMEOUT_MS + (storeLoss || asksPeers ? REJOIN_TIMEOUT_MS : 0);
+  let votedAgain = false;
   const done = (): boolean =>
     checker.violations.length > 0 ||
     (world.now >= healsAtMs &&
       callers.every((caller) => caller.isDone) &&
+      operator?.hasStruck !== false &&
+      [...honest.values()].every(({ replica }) => !replica.isStopped && !replica.status.abstains) &&
       [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === checker.last));
   try {
-    const end = world.run({ until: done, maxTimeMs: healsAtMs + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS });
-    if (end !== 'done') checker.violations.push(`termination: ${end} after ${checker.last} entries`);
+    const end = world.run({ until: done, maxTimeMs: healsAtMs + timeoutMs, maxEvents: MAX_EVENTS });
+    if (end !== 'done' && !mayStall)
+      checker.violations.push(`termination: ${end} after ${checker.last} entries`);
     // Messages still in flight may yet cause a violation.
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     const current = [...honest].filter(([, node]) => node.executor.applied === checker.last);
     for (const [i, node] of current) checker.state(i, node.executor);
     if (current[0]) checker.violations.push(...history.check(current[0][1].executor));
+    // An undeclared loss that is still unnoticed may stop the replica at any later time.
+    if (
+      operator &&
+      (storeLoss.declared || operator.wasNoticed) &&
+      !mayStall &&
+      done() &&
+      checker.violations.length === 0
+    ) {
+      const until = operator.requireVote(scenario, maxByzantine, [...honest.keys()]);
+      votedAgain =
+        world.run({ until, maxTimeMs: world.now + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS }) === 'done';
+      if (!votedAgain) checker.violations.push(`termination: ${storeLoss.replica} does not vote again`);
+    }
   } catch (error) {
     checker.violations.push(violationOf(error));
   }
@@ -123,6 +158,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     crashes: sum((node) => node.crashes),
     torn: sum((node) => node.tornWrites),
     restored: sum((node) => node.restored),
+    noticedLoss: operator?.wasNoticed ?? false,
+    votedAgain,
     entries: checker.last,
     proven: [...engineChecker.proven],
     strategies: [...new Set(scenario.byzantine.flatMap(({ adversaries }) => adversaries))],
@@ -155,7 +192,21 @@ export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): M
 export function drawScenarioFor(
   engine: CampaignEngine,
   seed: number,
-  { adversaries, ...fixed }: Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] } = {},
+  fixed: FixedParameters = {},
+): ReplicationScenario {
+  const scenario = drawWithAdversaries(engine, seed, fixed);
+  // A lost store may displace a Byzantine replica, so a scenario with fixed parameters gets none.
+  return Object.keys(fixed).length > 0
+    ? scenario
+    : withStoreLoss(scenario, engine.maxByzantine(scenario.replicas));
+}
+
+type FixedParameters = Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] };
+
+function drawWithAdversaries(
+  engine: CampaignEngine,
+  seed: number,
+  { adversaries, ...fixed }: FixedParameters,
 ): ReplicationScenario {
   if (engine.maxByzantine(4) === 0) return drawReplicationScenario(seed, fixed);
   const random = new Random(seed).fork('faulty');

@@ -12,6 +12,17 @@ import type {
 import type { CheckedEngine } from '../../../src/sim/replication/engine-checker.js';
 import { drawInstability } from '../instability.js';
 
+/** The loss of an honest replica's store, with its state and its write-ahead log. */
+export interface StoreLoss {
+  readonly replica: number;
+  /** The time of the backup from which the replica restarts, or null if it restarts on an empty disk. */
+  readonly backupAtMs: number | null;
+  readonly atMs: number;
+  readonly downMs: number;
+  /** Whether the replica is restarted with `log: 'lost'`. */
+  readonly declared: boolean;
+}
+
 /** The parameters of one simulated run of replication. */
 export interface ReplicationScenario extends ReplicaCluster {
   readonly seed: number;
@@ -24,6 +35,9 @@ export interface ReplicationScenario extends ReplicaCluster {
   readonly partitions: readonly Partition[];
   readonly unstable: Instability | null;
   readonly crashes: readonly CrashPoint[];
+  readonly storeLoss?: StoreLoss | undefined;
+  /** Whether the replicas start without being told that they are new. */
+  readonly asksPeers?: boolean;
 
   /** The time from which no replica crashes and the network is synchronous. */
   readonly healsAtMs: number;
@@ -162,6 +176,7 @@ export function* smallerReplicationScenarios(scenario: ReplicationScenario): Gen
         byzantine: byzantine.with(i, { replica, adversaries: adversaries.toSpliced(j, 1) }),
       };
   }
+  if (scenario.storeLoss) yield { ...scenario, storeLoss: undefined };
   if (crashes.length > 1) yield { ...scenario, crashes: [] };
   if (partitions.length > 1) yield { ...scenario, partitions: [] };
   for (const i of crashes.keys()) yield { ...scenario, crashes: crashes.toSpliced(i, 1) };

@@ -1,7 +1,7 @@
 // @ts-check
 
 /**
- * Faults in the engines that the scripts of attacks/engines.ts catch.
+ * Faults in the rules for a lost log, and in other rules of the engines that need a precise order of messages.
  *
  * @type {readonly import('../mutation.js').Mutation[]}
  */
@@ -335,5 +335,91 @@ export const engines = [
     campaign: 'engines',
     attack: 'raft: an election timeout after the loss',
     alarm: /^state:/,
+  },
+  {
+    name: 'host-empty-store-is-new',
+    fault: 'takes an empty store for a new replica without asking',
+    guarantee: 'no replica votes on a lost log',
+    edits: [
+      {
+        file: 'replication/host/hosted-replica.ts',
+        find: 'isEmpty && options.log === undefined',
+        replace: 'false',
+      },
+    ],
+    campaign: 'rejoining',
+    attack: 'linear: an undeclared empty',
+    alarm: /^abstention:/,
+  },
+  {
+    name: 'host-known-by-nobody',
+    fault: 'tells a peer that it is new although it has seen it run',
+    guarantee: 'no replica votes on a lost log',
+    edits: [
+      {
+        file: 'replication/host/first-start.ts',
+        find: 'isKnown ? KINDS.known : KINDS.unknown',
+        replace: 'KINDS.unknown',
+      },
+    ],
+    campaign: 'rejoining',
+    attack: 'raft: an undeclared empty',
+    alarm: /^abstention:/,
+  },
+  {
+    name: 'host-late-starter-abstains',
+    fault: 'takes every replica that starts late for one that lost its disk',
+    guarantee: 'progress with f replicas down',
+    edits: [{ file: 'replication/host/first-start.ts', find: '!this.#hasSeenAll &&', replace: '' }],
+    campaign: 'rejoining',
+    attack: 'linear: a new replica',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'host-one-nonce',
+    fault: 'orders no further nonce after the first',
+    guarantee: 'a replica rejoins a quiet log',
+    edits: [
+      {
+        file: 'replication/host/hosted-replica.ts',
+        find: 'this.#client.flush(this.#replica.status.abstains);',
+        replace: 'this.#client.flush();',
+      },
+    ],
+    campaign: 'rejoining',
+    attack: 'pbft: a declared empty',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'host-runs-on-after-rollback',
+    fault: 'ignores that its engine has found a rollback',
+    guarantee: 'a rolled-back replica stops',
+    edits: [
+      { file: 'replication/host/hosted-replica.ts', find: "event.type === 'rolled-back'", replace: 'false' },
+    ],
+    campaign: 'rejoining',
+    attack: 'raft: an undeclared backup',
+    alarm: /^rollback:/,
+  },
+  {
+    name: 'host-engine-not-told',
+    fault: 'recovers its client after a loss, but lets its engine vote',
+    guarantee: 'no honest replica contradicts its votes',
+    edits: [
+      {
+        file: 'replication/host/hosted-replica.ts',
+        find: 'lost: this.#client.isRecovering',
+        replace: 'lost: false',
+      },
+    ],
+    campaign: 'replication',
+    settings: {
+      engine: 'pbft',
+      replicas: 4,
+      byzantine: [],
+      healsAtMs: 5000,
+      storeLoss: { replica: 0, backupAtMs: null, atMs: 3000, downMs: 10, declared: true },
+    },
+    alarm: /^(double-vote|accusation):/,
   },
 ];

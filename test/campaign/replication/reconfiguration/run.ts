@@ -232,6 +232,8 @@ export function runReconfiguration(
     torn: sum(({ tornWrites }) => tornWrites),
     restored: sum(({ restored }) => restored),
     entries: checker.last,
+    noticedLoss: false,
+    votedAgain: false,
     proven: manifests.flatMap(({ nodes, engineChecker }) =>
       [...engineChecker.proven].map((index) => nodes[index]!),
     ),
