@@ -1,5 +1,5 @@
 import { beforeAll, expect, it, vi } from 'vitest';
-import { CHANNELS, decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
+import { CHANNELS, decodeFrame, encodeFrame, shareTransport } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { RemoteSignerNode } from '../../src/node/host/remote-signer-node.js';
 import type { Signer } from '../../src/node/host/signer.js';
@@ -87,6 +87,30 @@ it('a node answers on the channel of epochs only, and reports every other frame 
   await node.settled();
   expect(answers()).toMatchObject([{ channel: 'epochs' }]);
   await node.close();
+});
+
+it('a shared transport keeps its parts apart, and stops the links with the last of them', async () => {
+  const { transport, sent, deliver } = wire();
+  const start = vi.spyOn(transport, 'start');
+  const stop = vi.spyOn(transport, 'stop');
+  const shared = shareTransport(transport);
+  const received: unknown[] = [];
+  for (const part of ['epochs', 'log', 'decisions'] as const) {
+    await shared[part].start((from, bytes) => received.push([part, from, ...bytes]));
+    shared[part].send(1, Uint8Array.of(1, 99));
+  }
+  expect(sent.map(decodeFrame).map(({ channel }) => channel)).toEqual(['oprf', 'log', 'decisions']);
+  await shared.log.stop();
+  await shared.log.stop();
+  for (const frame of sent) deliver(2, frame);
+  expect(received).toEqual([
+    ['epochs', 2, 1, 99],
+    ['decisions', 2, 1, 99],
+  ]);
+  await shared.epochs.stop();
+  expect(stop).not.toHaveBeenCalled();
+  await shared.decisions.stop();
+  expect([start.mock.calls.length, stop.mock.calls.length]).toEqual([1, 1]);
 });
 
 it('a host without keys passes only the channel of signers to its signer', async () => {

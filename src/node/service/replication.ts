@@ -23,7 +23,7 @@ import type { NodeDecision, ReplicationAccess } from '../operator/replication-ap
 import { DecisionHost, readCertified } from '../replication/decision-host.js';
 import { ReplicaHost } from '../replication/replica-host.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
-import type { LogError } from '../storage/log-error.js';
+import { type LogError, systemCode } from '../storage/log-error.js';
 import type { LogState } from '../storage/store.js';
 import type { PeerTransport } from '../transport/types.js';
 import { hasLog, storeFolder } from './config.js';
@@ -31,6 +31,9 @@ import { LogReconfiguration, nodeReplicaSetup } from './log-reconfiguration.js';
 import { errorFields } from './logger.js';
 import { type ConsortiumConfiguration, epochsWith } from './reconfiguration.js';
 import type { NodeSetup, SessionDependencies } from './types.js';
+
+const REPLACE_STORE =
+  'move the files replica.sqlite* out of the state folder, and start once with --log lost';
 
 /** Returns the path of the replica's store in a state folder. */
 export const replicaFile = (directory: string): string => join(directory, 'replica.sqlite');
@@ -120,7 +123,10 @@ export class NodeReplication implements ReplicationAccess {
       return replication;
     } catch (error) {
       await replication.close();
-      throw diskError(error, options.dependencies.config.directory) ?? error;
+      const { directory } = options.dependencies.config;
+      if (/^(SQLITE_(NOTADB|CORRUPT)|STORE_CORRUPT)/.test(systemCode(error)))
+        inputError(replicaFile(directory), `it is damaged: ${REPLACE_STORE}`, {}, { cause: error });
+      throw diskError(error, directory) ?? error;
     }
   }
 
@@ -262,7 +268,7 @@ export class NodeReplication implements ReplicationAccess {
 
 /** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
 function diskError(error: unknown, directory: string): ConcordatError<LogError> | null {
-  const cause = String((error as { code?: unknown } | null)?.code);
+  const cause = systemCode(error);
   if (!/^SQLITE_(FULL|IOERR)/.test(cause)) return null;
   const path = replicaFile(directory);
   const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
@@ -276,5 +282,5 @@ function adviceFor(code: string): string {
   if (code === 'ENTRY_UNKNOWN_SCHEMA')
     return 'install the state machine that the other banks run, and restart';
   if (/^REPLICA_(LOG_INCOMPLETE|ROLLED_BACK)$/.test(code)) return 'restart once with --log lost';
-  return 'stop, move the files replica.sqlite* out of the state folder, and start once with --log lost';
+  return `stop, ${REPLACE_STORE}`;
 }

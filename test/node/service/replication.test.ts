@@ -1,9 +1,12 @@
-import { chmodSync, rmSync } from 'node:fs';
+import { chmodSync, rmSync, truncateSync } from 'node:fs';
+import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { MAX_BODY_BYTES } from '../../../src/node/operator/replication-api.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
+import { NodeLog } from '../../../src/node/service/logger.js';
+import { NodeService } from '../../../src/node/service/service.js';
 import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
 import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
@@ -271,6 +274,16 @@ describe('a node with replication', () => {
       expect(await problems({})).toEqual([]);
     },
   );
+
+  it.skipIf(!hasSqlite)('says what to do about a truncated store', async () => {
+    await world.configure(LOG);
+    await world.start(['a'], { log: 'new' });
+    await world.halt();
+    truncateSync(world.at('a/state/replica.sqlite'), 5000);
+    const { setup } = await inspectNode(world.at('a/node.json'), {});
+    const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));
+    await expect(service.run()).rejects.toThrow(/replica.sqlite: it is damaged: move .* --log lost/);
+  });
 
   it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
     const load = vi.spyOn(sqlite, 'loadSqlite').mockResolvedValue(null as never);
