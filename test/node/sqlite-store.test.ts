@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -39,6 +39,19 @@ const codeOfOpening = (): Promise<string> =>
   );
 
 describe.skipIf(!isInstalled)('the store in an SQLite file', () => {
+  it('says what to do about a file that was truncated', async () => {
+    const store = await SqliteStore.open(path);
+    store.transact(new Map([['node/0', new Uint8Array(40_000)]]));
+    store.close();
+    const { size } = statSync(path);
+    for (const length of [size - 4096, 10_000, 4096, 50]) {
+      truncateSync(path, length);
+      await expect(SqliteStore.open(path), String(length)).rejects.toThrow(
+        /truncated or damaged.*--log lost/,
+      );
+    }
+  });
+
   it('does what the store in memory does', async () => {
     const store = await SqliteStore.open(path);
     const memory: OperationStore = new MemoryStore();

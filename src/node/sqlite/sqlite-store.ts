@@ -7,6 +7,8 @@ export type SqliteError =
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
   /** Another process has the file open. Two replicas with one state would contradict each other. */
   | { readonly code: 'SQLITE_IN_USE'; readonly path: string }
+  /** The file is truncated or damaged. The replica must rejoin with an empty store and `log: 'lost'`. */
+  | { readonly code: 'SQLITE_DAMAGED'; readonly path: string }
   /** The file is a database of another application, or of another version of this one. */
   | { readonly code: 'SQLITE_FOREIGN'; readonly path: string };
 
@@ -75,8 +77,18 @@ export class SqliteStore implements ReplicaStore {
       return new SqliteStore(database);
     } catch (error) {
       database.close();
-      if ((error as { readonly code?: string }).code !== 'SQLITE_BUSY') throw error;
-      throw sqliteError({ code: 'SQLITE_IN_USE', path }, `${path} is open in another process`);
+      const code = String((error as { readonly code?: string }).code);
+      if (code === 'SQLITE_BUSY')
+        throw sqliteError(
+          { code: 'SQLITE_IN_USE', path },
+          `${path} is open in another process, so this would be a second copy of the replica`,
+        );
+      if (!/^SQLITE_(CORRUPT|NOTADB)/.test(code)) throw error;
+      throw sqliteError(
+        { code: 'SQLITE_DAMAGED', path },
+        `${path} is truncated or damaged: move it and its -wal file away, and start once with --log lost (in the library, log: 'lost')`,
+        error,
+      );
     }
   }
 
