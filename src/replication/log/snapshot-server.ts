@@ -82,7 +82,8 @@ export class SnapshotServer {
     if (this.#allowances.isExhausted(peer, 'bytes') || !this.#allowances.spend(peer, 'reads')) return;
     this.#deferred.delete(peer);
     const { requestId, index, positions } = request;
-    if (!this.#kept.has(index)) {
+    // A request that repeats positions could draw a response far larger than the state.
+    if (!this.#kept.has(index) || new Set(positions).size < positions.length) {
       this.effects.send(peer, { type: 'parts', requestId, parts: null });
       return;
     }

@@ -61,6 +61,8 @@ export interface ReplicaBehavior {
   ignores?(from: number, bytes: Uint8Array): boolean;
   /** Returns the payload to propose instead of this one, or null to propose nothing. */
   propose?(payload: Uint8Array): Uint8Array | null;
+  /** Returns a payload to propose of its own accord, or null. It is asked whenever the engine could take one. */
+  proposeLater?(): Uint8Array | null;
   /**
    * Makes the replica run two cores under one key, and returns which of them currently talks to this node.
    */

@@ -122,15 +122,20 @@ export class ByzantineReplica implements SimNode {
           },
           compact: () => engine.compact(),
           step: (input) => {
-            if (input.type !== 'propose') {
-              // The adversaries and the twin sign behind the core's back, which must not stop it.
-              const effects = engine.step(input);
-              return { ...effects, output: effects.output.filter(({ type }) => type !== 'rolled-back') };
+            const given = input.type === 'propose' ? this.#rewriteProposal(input.payload) : undefined;
+            const effects =
+              given === null ? [] : [engine.step(given ? { type: 'propose', payload: given } : input)];
+            for (const { proposeLater } of this.options.behaviors.values()) {
+              const payload = engine.status.accepts && proposeLater?.();
+              if (payload) effects.push(engine.step({ type: 'propose', payload }));
             }
-            const payload = this.#rewriteProposal(input.payload);
-            return payload
-              ? engine.step({ ...input, payload })
-              : { persist: [], send: [], timers: [], output: [] };
+            return {
+              persist: effects.flatMap(({ persist }) => persist),
+              send: effects.flatMap(({ send }) => send),
+              timers: effects.flatMap(({ timers }) => timers),
+              // The adversaries and the twin sign behind the core's back, which must not stop it.
+              output: effects.flatMap(({ output }) => output).filter(({ type }) => type !== 'rolled-back'),
+            };
           },
         };
       },

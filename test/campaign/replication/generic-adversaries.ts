@@ -3,6 +3,7 @@ import { decodePeerFrame, frameLogMessage } from '../../../src/replication/log/m
 import type { OutboundMessage } from '../../../src/sim/replication/adversary.js';
 import { censor, impostor } from '../../../src/sim/replication/adversary.js';
 import type { CampaignAdversary } from './scenario.js';
+import { deposer, slowLeader } from './service-adversaries.js';
 
 /**
  * Runs two honest replicas under one key, each connected to a changing subset of the nodes (Bano et al.,
@@ -86,6 +87,8 @@ export const GENERIC_ADVERSARIES: Readonly<Record<string, CampaignAdversary>> = 
   twins,
   censor,
   impostor,
+  deposer,
+  'slow-leader': slowLeader,
   'false-state': falseState,
   replay,
   garbage,

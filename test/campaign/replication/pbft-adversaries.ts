@@ -33,6 +33,7 @@ import {
 } from '../../../src/replication/pbft/statements.js';
 import { engineBytes, type ReplicaBehavior } from '../../../src/sim/replication/adversary.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
+import { amplifier } from './service-adversaries.js';
 
 /** Forges PBFT messages with the keys of all Byzantine replicas. */
 class PbftForger {
@@ -250,6 +251,20 @@ const slanderer: CampaignAdversary = ({ scenario, random }) => {
   };
 };
 
+/** The status of a replica that has nothing and asks for everything. */
+const NEWCOMER: PbftMessage = {
+  type: 'status',
+  view: 0,
+  active: true,
+  complains: false,
+  abstains: false,
+  stable: 0,
+  committed: 0,
+  lastViewChange: 0,
+  stalled: true,
+  helper: true,
+};
+
 /** PBFT as campaigns configure it, with its own adversaries. */
 export const PBFT: CampaignEngine = {
   isProven: (checkpoint, { replicas }, keys) =>
@@ -275,6 +290,7 @@ export const PBFT: CampaignEngine = {
     equivocator,
     'half-commit': halfCommit,
     exhauster,
+    amplifier: amplifier(() => encode(messageCodec, NEWCOMER)),
     'false-view-change': falseViewChange,
     'false-new-view': falseNewView,
     'false-checkpoint': falseCheckpoint,

@@ -5,7 +5,6 @@ import { World } from '../../../src/sim/network/world.js';
 import { type ReplicaBehavior, submittingBanks } from '../../../src/sim/replication/adversary.js';
 import { ByzantineReplica } from '../../../src/sim/replication/byzantine-replica.js';
 import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
-import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
 import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
@@ -14,6 +13,7 @@ import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
 import { History } from './history.js';
 import type { CampaignContext, CampaignEngine } from './scenario.js';
 import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
+import { ServiceChecker } from './service-checker.js';
 import { StoreOperator, withStoreLoss } from './store-loss.js';
 
 /** The result of one run. */
@@ -57,12 +57,13 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   const checker = new ReplicationChecker();
   const { replicas, healsAtMs, taskMs, interval, storeLoss, asksPeers } = scenario;
   const authenticators = simulatedAuthenticators(replicas);
-  const engineChecker = new EngineChecker(scenario, engine, authenticators[0]!, checker.violations);
   const byzantine = new Set(scenario.byzantine.map(({ replica }) => replica));
   const keys = new Map([...byzantine].map((index) => [index, authenticators[index]!]));
   const twins = new Set<number>();
   const acted = new Set<string>();
   const honest = new Map<number, ReplicaNode>();
+  const observed = { violations: checker.violations, honest, now: () => world.now };
+  const engineChecker = new ServiceChecker(scenario, engine, authenticators[0]!, observed);
   const nodes = authenticators.map((authenticator, index) => {
     const chance = random.fork(`replica/${index}`);
     const factory = engine.create(scenario, index, authenticator);
@@ -129,6 +130,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     const end = world.run({ until: done, maxTimeMs: healsAtMs + timeoutMs, maxEvents: MAX_EVENTS });
     if (end !== 'done' && !mayStall)
       checker.violations.push(`termination: ${end} after ${checker.last} entries`);
+    engineChecker.onFinished();
     // Messages still in flight may yet cause a violation.
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     const current = [...honest].filter(([, node]) => node.executor.applied === checker.last);

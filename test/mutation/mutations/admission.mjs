@@ -1,5 +1,7 @@
 // @ts-check
 
+import { calmWith } from '../../campaign/replication/calm.mjs';
+
 /** @typedef {import('../mutation.js').Mutation} Mutation */
 
 /**
@@ -85,10 +87,9 @@ export const admission = [
       name: 'batch-of-inherited-kind',
       fault: 'takes an inherited property for a kind of operation',
       file: 'operations/admission.ts',
-      find: 'Object.hasOwn(kinds, kind)',
-      replace: 'kind in kinds',
+      find: 'Object.hasOwn(kinds, kind) && kinds[kind]!.includes(schema)',
+      replace: 'kind in kinds && kinds[kind].includes?.(schema) !== false',
       attack: 'a batch needs',
-      alarm: /^error: (TypeError|ConcordatError)/,
     },
     {
       name: 'batch-not-permitted',
@@ -461,7 +462,6 @@ export const admission = [
       find: '&& this.#isGone',
       replace: '',
       attack: 'a transfer asks the named',
-      alarm: /^error: (TypeError|ConcordatError)/,
     },
     {
       name: 'source-never-times-out',
@@ -549,9 +549,17 @@ export const admission = [
       name: 'missing-checkpoint-read',
       fault: 'reads the store for a checkpoint that does not exist',
       file: 'log/snapshot-server.ts',
-      find: 'if (!this.#kept.has(index)) {',
-      replace: 'if (false) {',
+      find: '!this.#kept.has(index) ||',
+      replace: '',
       attack: 'a request for a checkpoint',
+    },
+    {
+      name: 'repeated-positions-served',
+      fault: 'sends one part many times in a response',
+      file: 'log/snapshot-server.ts',
+      find: '|| new Set(positions).size < positions.length',
+      replace: '',
+      attack: 'a request that repeats',
     },
     {
       name: 'pin-never-ends',
@@ -856,4 +864,142 @@ export const admission = [
       attack: 'Raft limits the entries that rejections',
     },
   ]),
+  {
+    name: 'leader-pool-overflows',
+    fault: 'admits numbers below the window, and forwards a batch only once',
+    guarantee: 'stable leadership: one bank has an honest leader replaced',
+    edits: [
+      {
+        file: 'replication/operations/bank-records.ts',
+        find: 'if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;',
+        replace: 'if (!slot || slot.number < number) return null;',
+      },
+      {
+        file: 'replication/log/batch-windows.ts',
+        find: 'number <= window.last - BATCH_WINDOW ||',
+        replace: '',
+      },
+      { file: 'replication/log/request-admission.ts', find: 'resendAt <= now &&', replace: 'false &&' },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'pbft', ...calmWith(3, 'deposer') },
+    alarm: /^deposed:/,
+  },
+  {
+    name: 'leader-blamed-for-queue',
+    fault: 'waits for one batch, however many others of its bank are executed',
+    guarantee: 'stable leadership: one bank has an honest leader replaced',
+    edits: [{ file: 'replication/log/leader-monitor.ts', find: 'this.#hasProgressed = true;', replace: ';' }],
+    campaign: 'replication',
+    settings: { engine: 'linear', ...calmWith(3, 'deposer') },
+    alarm: /^deposed:/,
+  },
+  {
+    name: 'linear-slow-leader-stays',
+    fault: 'never finds a leader slow',
+    guarantee: 'progress: a Byzantine leader slows the log for ever',
+    edits: [
+      { file: 'replication/log/leader-monitor.ts', find: 'this.#isSlow = this.slowness === 1;', replace: '' },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', ...calmWith(0, 'slow-leader'), submissions: 60 },
+    alarm: /^slow:/,
+  },
+  {
+    name: 'pbft-slow-leader-stays',
+    fault: 'never finds a leader slow',
+    guarantee: 'progress: a Byzantine leader slows the log for ever',
+    edits: [
+      { file: 'replication/log/leader-monitor.ts', find: 'this.#isSlow = this.slowness === 1;', replace: '' },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'pbft', ...calmWith(0, 'slow-leader'), submissions: 60 },
+    alarm: /^slow:/,
+  },
+  {
+    name: 'linear-blocks-amplified',
+    fault: 'answers every status with blocks',
+    guarantee: 'bounds: small requests draw large answers without limit',
+    edits: [
+      {
+        file: 'replication/linear/block-sync.ts',
+        find: "!context.spendAllowance(to, 'repeats')",
+        replace: 'false',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', ...calmWith(3, 'amplifier') },
+    alarm: /^traffic:/,
+  },
+  {
+    name: 'pbft-status-amplified',
+    fault: 'answers every status with certificates and votes',
+    guarantee: 'bounds: small requests draw large answers without limit',
+    edits: [
+      {
+        file: 'replication/pbft/retransmission.ts',
+        find: "if (!context.spendAllowance(to, 'answers')) return;",
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'pbft', ...calmWith(3, 'amplifier'), interval: 10 },
+    alarm: /^traffic:/,
+  },
+  {
+    name: 'state-amplified',
+    fault: 'answers every request for parts',
+    guarantee: 'bounds: small requests draw large answers without limit',
+    edits: [
+      {
+        file: 'replication/log/snapshot-server.ts',
+        find: "|| !this.#allowances.spend(peer, 'reads')",
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'linear', ...calmWith(3, 'amplifier'), interval: 10 },
+    alarm: /^traffic:/,
+  },
+  {
+    name: 'relay-amplified',
+    fault: 'forwards a pending batch for every unsigned relay that names it',
+    guarantee: 'bounds: small requests draw large answers without limit',
+    edits: [
+      {
+        file: 'replication/log/request-admission.ts',
+        find: 'if (this.#pool.get(batchId(signed.batch))) return;',
+        replace:
+          'const named = this.#pool.get(batchId(signed.batch)); if (named) return this.#forward([named]);',
+      },
+    ],
+    campaign: 'replication',
+    settings: { engine: 'pbft', ...calmWith(3, 'amplifier'), interval: 10 },
+    alarm: /^traffic:/,
+  },
+  {
+    name: 'old-states-pinned',
+    fault: 'keeps old states for a peer that repeats one request',
+    guarantee: 'bounds: a peer makes a replica keep old states',
+    edits: [
+      {
+        file: 'replication/log/snapshot-server.ts',
+        find: 'reader.served.has(positions[0]!) ||',
+        replace: '',
+      },
+    ],
+    campaign: 'replication',
+    settings: {
+      engine: 'linear',
+      ...calmWith(3, 'amplifier'),
+      interval: 3,
+      submissions: 40,
+      healsAtMs: 60_000,
+      partitions: [],
+      crashes: 0,
+      steps: 1,
+      unstable: null,
+    },
+    alarm: /^memory:/,
+  },
 ];

@@ -5,7 +5,8 @@ import { digestOf } from '../../../../src/replication/linear/block.js';
 import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
 import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
 import type { CampaignAdversary } from '../scenario.js';
-import { linearAdversary } from './forger.js';
+import { amplifier } from '../service-adversaries.js';
+import { linearAdversary, wireOf } from './forger.js';
 
 /**
  * Proposes two blocks in one round: to different replicas, or in turn to the same one, which may have
@@ -231,6 +232,18 @@ const slander = linearAdversary((forger, { random }) => {
 
 /** The adversaries that are specific to the linear engine. */
 export const LINEAR_ADVERSARIES: Readonly<Record<string, CampaignAdversary>> = {
+  amplifier: amplifier((replicas) =>
+    encode(wireOf(replicas), {
+      type: 'status',
+      view: 0,
+      wish: 0,
+      height: 1,
+      committed: 0,
+      stable: 0,
+      asks: true,
+      abstains: false,
+    }),
+  ),
   filibuster,
   'secret-decision': secretDecision,
   usurper,

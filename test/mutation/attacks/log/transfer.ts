@@ -178,9 +178,13 @@ export const TRANSFER_RULES: Record<string, () => void> = {
     equal(download.asked.length, 3);
   },
   'a request for a checkpoint that does not exist reads and pins nothing'() {
-    const upload = new Upload().ask(0).ask(15);
+    const upload = new Upload().ask(15).ask(5);
     deepEqual([upload.reads, upload.responses, upload.server.release(20)], [0, 2, 20]);
     equal(upload.ask(10).reads, 0);
+  },
+  'a request that repeats a position is not served'() {
+    const harness = restoredFollower().hear(1, { type: 'ask', requestId: 1, index: 1, positions: ['', ''] });
+    equal(harness.sentOf('parts')[0]?.parts, null);
   },
   'a checkpoint stays pinned while its reader makes progress'() {
     const upload = new Upload();

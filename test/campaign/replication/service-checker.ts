@@ -1,0 +1,127 @@
+import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
+import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
+import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import { type OutboundMessage, submittingBanks } from '../../../src/sim/replication/adversary.js';
+import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
+import type { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
+import type { CampaignEngine, ReplicationScenario } from './scenario.js';
+
+/** Returns the milliseconds after which the engines of a scenario replace a leader. */
+export const timeoutOf = ({ pace }: ReplicationScenario): number => 5000 * pace;
+
+/** Returns whether only Byzantine replicas disturb a scenario, and honest leaders are well within their timeouts. */
+function isCalm(scenario: ReplicationScenario): boolean {
+  const { healsAtMs, loss, latencyMs, reorder, taskMs } = scenario;
+  const stepMs = latencyMs * (reorder > 0 ? 2 : 1) + taskMs;
+  return healsAtMs === 0 && loss === 0 && 100 * stepMs <= timeoutOf(scenario);
+}
+
+/** The times that a peer may be sent the whole log within a tenth of a timeout: two periods of 32 reads, and a few answers. */
+const MAX_COPIES = 80;
+/** The timeouts for which each Byzantine leader may delay the log, including the view change that ends its turn. */
+const TIMEOUTS_PER_LEADER = 6;
+/** The milliseconds in which callers submit, repeat their requests, and relay what is overdue. */
+const CALLER_MS = 10_000;
+
+/** The parts of a run that a {@link ServiceChecker} observes. */
+interface ObservedRun {
+  readonly violations: string[];
+  readonly honest: ReadonlyMap<number, ReplicaNode>;
+  now(): number;
+}
+
+/**
+ * Adds the invariants about service and resources to those of the engine's protocol:
+ *
+ * - `traffic`: the bytes that a replica sends to one peer are bounded by time and by the size of the log.
+ * - `memory`: a replica pools at most a window of each bank's batches, and keeps a state before its stable
+ *   checkpoint only while a peer reads new parts of it.
+ * - `deposed`: in a calm scenario, no honest leader is replaced.
+ * - `slow`: in a calm scenario, each Byzantine leader delays the log only by a few timeouts.
+ */
+export class ServiceChecker extends EngineChecker {
+  #lastEntry = 0;
+  /** The bytes of all committed entries, with an estimate for their certificates and for messages without entries. */
+  #logBytes = 1000;
+  /** The bytes that each replica has sent to each peer in the current period. */
+  readonly #traffic = new Map<string, number>();
+  #period = 0;
+  /** The distinct reads that each replica has served, and the time of the latest. */
+  readonly #reads = new Map<number, { readonly served: Set<string>; atMs: number }>();
+  readonly #isCalm: boolean;
+  readonly #firstHonestView: number;
+
+  constructor(
+    private readonly scenario: ReplicationScenario,
+    engine: CampaignEngine,
+    keys: Pick<Authenticator, 'verify'>,
+    private readonly run: ObservedRun,
+  ) {
+    super(scenario, engine, keys, run.violations);
+    // Raft's elections are random, and it tolerates no Byzantine replica.
+    this.#isCalm = isCalm(scenario) && engine.maxByzantine(4) > 0;
+    this.#firstHonestView = submittingBanks(scenario)[0]!;
+  }
+
+  override onSent(replica: number, messages: readonly OutboundMessage[]): void {
+    super.onSent(replica, messages);
+    const period = Math.floor((10 * this.run.now()) / timeoutOf(this.scenario));
+    if (period !== this.#period) this.#traffic.clear();
+    this.#period = period;
+    for (const { to, bytes } of messages) {
+      const before = this.#traffic.get(`${replica}/${to}`) ?? 0;
+      const limit = MAX_COPIES * this.#logBytes;
+      this.#traffic.set(`${replica}/${to}`, before + bytes.length);
+      if (before <= limit && before + bytes.length > limit)
+        this.run.violations.push(`traffic: ${replica} sends ${to} more than ${limit} bytes in one period`);
+    }
+  }
+
+  override onOutput(replica: number, output: ReplicaOutput): void {
+    super.onOutput(replica, output);
+    if (output.type === 'leader') this.#onView(replica, output.view);
+    if (output.type !== 'task') return;
+    const { task } = output;
+    if (task.type === 'execute') this.#onEntry(replica, task.index, task.payload.length);
+    else if (task.type === 'read') this.#onRead(replica, `${task.to}/${task.index}/${task.positions[0]}`);
+    else if (task.type === 'release' && task.index < (task.stable?.index ?? 0))
+      this.#onPinned(replica, task.index);
+  }
+
+  /** Checks the time at which all callers had their answers. */
+  onFinished(): void {
+    const limitMs =
+      CALLER_MS + this.scenario.byzantine.length * TIMEOUTS_PER_LEADER * timeoutOf(this.scenario);
+    if (this.#isCalm && this.run.now() > limitMs)
+      this.run.violations.push(`slow: the callers wait for ${this.run.now()} ms, more than ${limitMs}`);
+  }
+
+  #onView(replica: number, view: number): void {
+    // A replica reports its view when it starts, and then it has forgotten what it has served.
+    this.#reads.get(replica)?.served.clear();
+    if (this.#isCalm && view > this.#firstHonestView)
+      this.run.violations.push(`deposed: ${replica} leaves the honest leader ${this.#firstHonestView}`);
+  }
+
+  #onEntry(replica: number, index: number, bytes: number): void {
+    const { replicas, clients, byzantine } = this.scenario;
+    if (index > this.#lastEntry) this.#logBytes += bytes + 100 * replicas;
+    this.#lastEntry = Math.max(this.#lastEntry, index);
+    const { batches } = this.run.honest.get(replica)!.replica.status.pending;
+    if (batches > 2 * BATCH_WINDOW * (clients + byzantine.length))
+      this.run.violations.push(`memory: ${replica} pools ${batches} batches`);
+  }
+
+  #onRead(replica: number, request: string): void {
+    const served = this.#reads.get(replica)?.served ?? new Set();
+    if (!served.has(request)) this.#reads.set(replica, { served: served.add(request), atMs: this.run.now() });
+  }
+
+  #onPinned(replica: number, index: number): void {
+    const idleMs = this.run.now() - (this.#reads.get(replica)?.atMs ?? Number.NEGATIVE_INFINITY);
+    if (idleMs > 3 * timeoutOf(this.scenario) + 100 * this.scenario.taskMs)
+      this.run.violations.push(
+        `memory: ${replica} keeps the states from entry ${index} on, which nobody reads`,
+      );
+  }
+}
