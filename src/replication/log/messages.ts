@@ -46,6 +46,8 @@ const logMessageCodec = union<{
   relay: { readonly batch: SignedBatch };
   /** The sender's root at checkpoint `index`. With `asks`, the receiver answers with its own. */
   root: { readonly index: number; readonly root: Uint8Array; readonly asks: boolean };
+  /** A sign of life. With `asks`, the sender has heard from nobody for a while, and the receiver answers. */
+  ping: { readonly asks: boolean };
 }>({
   forward: struct({
     batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
@@ -61,6 +63,7 @@ const logMessageCodec = union<{
   }),
   relay: struct({ batch: signedBatchCodec }),
   root: struct({ index: u53, root: fixed(32, 'root'), asks: bool }),
+  ping: struct({ asks: bool }),
 });
 
 /** The frame bytes that tell engine messages from log messages. */

@@ -132,6 +132,8 @@ export const MAX_UNEXECUTED = 64;
  */
 const INSPECTION_INTERVAL = 12;
 const TICK_TIMER = 'log/tick';
+/** The ticks without any message after which a replica asks its peers for a sign of life. */
+const PING_TICKS = 8;
 /** A replica with more committed entries than this to execute does not blame the leader for a wait. */
 const MAX_CURRENT_BACKLOG = 4;
 
@@ -294,7 +296,8 @@ export class Replica {
     else if (message.type === 'relay') this.#admission.onRelayed(from, message.batch);
     else if (message.type === 'parts') this.#transfer.onParts(from, message.requestId, message.parts);
     else if (message.type === 'ask') this.#snapshots.onRequest(from, message);
-    else this.#roots.onRoot(from, message);
+    else if (message.type === 'root') this.#roots.onRoot(from, message);
+    else if (message.asks) this.#effects.send(from, { type: 'ping', asks: false });
   }
 
   #onTimer(id: string): void {
@@ -309,7 +312,11 @@ export class Replica {
 
   #tick(): void {
     this.#outbox.timer(TICK_TIMER, this.#tickMs);
-    if (this.options.replicas > 1) this.#silentTicks++;
+    const { index, replicas } = this.options;
+    // An idle engine may send nothing here for a while, which must not look like isolation.
+    if (replicas > 1 && ++this.#silentTicks % PING_TICKS === 0)
+      for (let to = 0; to < replicas; to++)
+        if (to !== index) this.#effects.send(to, { type: 'ping', asks: true });
     const backlog = this.#committed - this.#applied;
     this.#fetchBase();
     this.#admission.tick(

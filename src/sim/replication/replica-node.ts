@@ -24,6 +24,8 @@ export interface ReplicaNodeOptions
   extends Omit<HostedReplicaOptions, 'store' | 'consortium' | 'machine' | 'roles' | 'log'> {
   /** Whether the replica starts without being told that it is new, and so asks its peers. */
   readonly asksPeers?: boolean | undefined;
+  /** The state machine. Default: that of payments. */
+  readonly machine?: HostedReplicaOptions['machine'];
   /** The invariant checker of the operations log. Null for the core of a Byzantine replica. */
   readonly checker: ReplicationChecker | null;
   /**
@@ -113,7 +115,7 @@ export class ReplicaNode extends Host {
   }
 
   start(): NodeEffects {
-    const rules = { machine: PAYMENT_MACHINE, roles: null, consortium: CONSORTIUM };
+    const rules = { machine: this.options.machine ?? PAYMENT_MACHINE, roles: null, consortium: CONSORTIUM };
     const log = this.#statedLog === 'lost' || this.log.entries.length === 0 ? this.#statedLog : 'existing';
     this.#crash = undefined;
     this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store, log });

@@ -186,15 +186,15 @@ export const ADMISSION_RULES: Record<string, () => void> = {
   'a follower forwards a batch again before the engine can time out, however long it has waited'() {
     const harness = new Harness().follow().relay(one(1));
     for (let timeouts = 0; timeouts < 5; timeouts++) {
-      const before = harness.sent.length;
-      const resent = harness.tick(TICKS_PER_TIMEOUT - 1).sent.length - before;
+      const before = harness.sentOf('forward').length;
+      const resent = harness.tick(TICKS_PER_TIMEOUT - 1).sentOf('forward').length - before;
       ok(resent >= 1 && resent <= 3, `${resent} forwards`);
     }
   },
   'a follower does not resend the queue of a bank that is being served'() {
     const harness = new Harness().follow().relay(...range(1, 40).map((number) => one(number)));
     for (let number = 1; number < 40; number += 2) harness.order(one(number), one(number + 1)).tick();
-    equal(harness.sent.length, 40);
+    equal(harness.sentOf('forward').length, 40);
   },
   'any new batch of the waiting bank counts as progress, and nothing else does'() {
     const harness = new Harness().follow().relay(one(60));
