@@ -20,6 +20,11 @@ const SLOW_DEBT = 10;
 const MAX_DEBT = 15;
 /** The debt that is forgiven in each tick without an overdue batch. */
 const FORGIVEN = 1 / 16;
+/**
+ * A slow leader is pardoned after this many ticks without an overdue batch. The others have then had more than a
+ * timeout to replace it, so they evidently disagree.
+ */
+const PARDON_TICKS = 15;
 /** The requirement is halved at most this often. */
 const MAX_RELAXATIONS = 10;
 /** A relaxed requirement is restored once the initial one has been met for this many ticks in a row. */
@@ -49,6 +54,8 @@ export class LeaderMonitor {
   /** The number of leaders that were replaced while they were slow. */
   #failures = 0;
   #goodTicks = 0;
+  /** The number of ticks in a row without an overdue batch. */
+  #punctualTicks = 0;
 
   constructor(
     private readonly banks: number,
@@ -118,6 +125,9 @@ export class LeaderMonitor {
       const paid = (this.#served[bank]! * this.banks * slack) / MIN_THROUGHPUT;
       this.#debts[bank] = Math.max(0, Math.min(MAX_DEBT, this.#debts[bank]! + owed - paid));
     }
+    const isPunctual = waited.every((ticks) => ticks < OVERDUE_TICKS * slack);
+    this.#punctualTicks = isPunctual ? this.#punctualTicks + 1 : 0;
+    if (this.#isSlow && this.#punctualTicks >= PARDON_TICKS) this.#debts.fill(0);
     const isGood = waited.every((ticks, bank) => ticks < OVERDUE_TICKS || this.hasShare(bank));
     this.#goodTicks = isGood ? this.#goodTicks + 1 : 0;
     if (this.#goodTicks >= RESTORE_TICKS) this.#failures = 0;

@@ -231,7 +231,7 @@ const USUAL_WAIT = 0.2;
  * - `voting` is 0 while the replica abstains after the loss of its log.
  * - `peers` falls to 0 while no other replica is heard from, between one and two timeouts of the engine.
  * - `progress` falls to 0 within one timeout while batches are pending and the log does not serve them.
- * - `throughput` falls as the leader stays below the minimum throughput, and is 0 when it is to be replaced.
+ * - `throughput` falls as the leader stays below the minimum throughput, to 20 when it is to be replaced.
  * - `lag` falls with the number of entries that the peers have committed and this replica has not.
  * - `execution` falls with the number of entries that wait for the store.
  * - `checkpoints` falls to 0 within two timeouts while no quorum confirms this replica's checkpoints.
@@ -249,7 +249,7 @@ export function healthOf(
     voting: status.abstains ? 0 : 100,
     peers: scoreOf(waits.peers, 1, 2),
     progress: scoreOf(waits.progress, USUAL_WAIT, 1),
-    throughput: scoreOf(status.leaderSlowness, 0, 1),
+    throughput: Math.round(100 - 80 * status.leaderSlowness),
     lag: scoreOf(lagOf(status), 0, WORST_LAG),
     execution: scoreOf(status.pending.entries, 0, MAX_UNEXECUTED),
     checkpoints: scoreOf(waits.checkpoint, 2 * USUAL_WAIT, 2),

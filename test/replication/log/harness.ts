@@ -89,8 +89,9 @@ export class Harness {
     return this;
   }
 
+  /** Lets ticks pass, in each of which a peer is heard from. */
   tick(times = 1): this {
-    for (let i = 0; i < times; i++) this.timer('log/tick');
+    for (let i = 0; i < times; i++) this.hear(1, { type: 'ping', asks: false }).timer('log/tick');
     return this;
   }
 

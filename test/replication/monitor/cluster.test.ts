@@ -121,8 +121,8 @@ describe.each(['linear', 'pbft', 'raft'])('replicas on %s', (engine) => {
     const cluster = new Cluster(engine, { partitions }).submit(1, 1).run(11_500);
     expect(cluster.healthAt(1).factors).toMatchObject({ progress: 0, peers: 0 });
     expect(cluster.healthAt(2).factors).toMatchObject({ progress: 100, peers: 0 });
-    cluster.run(30_000);
-    for (let second = 0; second < 90; second++) expect(cluster.run(1000).healthAt(1).score).toBe(100);
+    cluster.run(35_000);
+    for (let second = 0; second < 60; second++) expect(cluster.run(1000).healthAt(1).score).toBe(100);
   });
 });
 

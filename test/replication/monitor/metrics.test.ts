@@ -137,7 +137,7 @@ describe('the health of a replica', () => {
     expect(waiting({ checkpoint: 1.2 })).toEqual([50, 'checkpoints']);
     expect(waiting({ peers: 2 })).toEqual([0, 'peers']);
     expect(health({ abstains: true })).toEqual([0, 'voting']);
-    expect(health({ leaderSlowness: 0.75 })).toEqual([25, 'throughput']);
+    expect(health({ leaderSlowness: 0.75 })).toEqual([40, 'throughput']);
     expect(health({ reported: 59 })).toEqual([50, 'lag']);
   });
 

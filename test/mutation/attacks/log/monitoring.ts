@@ -1,5 +1,6 @@
 import { deepEqual, doesNotThrow, equal, notDeepEqual, ok, throws } from 'node:assert/strict';
 import { PeerProgress } from '../../../../src/replication/engine/peer-progress.js';
+import { TICKS_PER_TIMEOUT } from '../../../../src/replication/log/leader-monitor.js';
 import { Harness, one } from '../../../replication/log/harness.js';
 import { executorOn } from '../../../replication/operations-fixture.js';
 
@@ -66,6 +67,16 @@ export const MONITORING_RULES: Record<string, () => void> = {
     deepEqual(verdicts, [true, true, false]);
     backlog.isSlowAt(2, 1, 125);
     ok(backlog.isSlowAt(1, 1));
+  },
+  'a slow leader that the others keep is pardoned once it is punctual'() {
+    const harness = new Harness().follow().relay(one(1)).tick(30).order(one(1));
+    ok(harness.tick(TICKS_PER_TIMEOUT).waiting);
+    equal(harness.tick(TICKS_PER_TIMEOUT).waiting, null);
+  },
+  'a replica that hears from nobody does not blame the leader'() {
+    const harness = new Harness().follow().relay(one(1));
+    for (let i = 0; i < 40; i++) harness.timer('log/tick');
+    deepEqual(harness.suspicions, []);
   },
   'a replica whose own store lags does not blame the leader'() {
     const harness = new Harness().follow().relay(one(1));
