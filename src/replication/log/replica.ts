@@ -319,9 +319,9 @@ export class Replica {
         if (to !== index) this.#effects.send(to, { type: 'ping', asks: true });
     const backlog = this.#committed - this.#applied;
     this.#fetchBase();
-    this.#admission.tick(
-      !this.#successor && this.#transfer.checkpoint === null && backlog <= MAX_CURRENT_BACKLOG,
-    );
+    const isCutOff = this.#silentTicks >= PING_TICKS;
+    const isCurrent = !isCutOff && this.#transfer.checkpoint === null && backlog <= MAX_CURRENT_BACKLOG;
+    this.#admission.tick(isCurrent && !this.#successor);
     this.#snapshots.tick();
     this.#roots.tick();
   }

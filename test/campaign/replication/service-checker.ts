@@ -13,7 +13,13 @@ export const timeoutOf = ({ pace }: ReplicationScenario): number => 5000 * pace;
 function isCalm(scenario: ReplicationScenario): boolean {
   const { healsAtMs, loss, latencyMs, reorder, taskMs } = scenario;
   const stepMs = latencyMs * (reorder > 0 ? 2 : 1) + taskMs;
-  return healsAtMs === 0 && loss === 0 && 100 * stepMs <= timeoutOf(scenario);
+  return (
+    healsAtMs === 0 &&
+    !scenario.storeLoss &&
+    !scenario.asksPeers &&
+    loss === 0 &&
+    100 * stepMs <= timeoutOf(scenario)
+  );
 }
 
 /** The times that a peer may be sent the whole log within a tenth of a timeout: two periods of 32 reads, and a few answers. */
