@@ -19,6 +19,7 @@ import { type ReconfiguringScenario, withManifests } from './replication/reconfi
 import { drawScenarioFor, runReplication } from './replication/run.js';
 import type { CampaignEngine } from './replication/scenario.js';
 import { smallerReplicationScenarios } from './replication/scenario.js';
+import { withStoreLoss } from './replication/store-loss.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
 /** Creates each campaign, by the name that `npm run campaign` takes. */
@@ -107,7 +108,7 @@ function decisions(): Campaign<DecisionScenario> {
 /** The replicated log on one engine. */
 function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
   return {
-    draw: (seed) => withManifests(drawScenarioFor(engine, seed), engine),
+    draw: (seed) => withStoreLoss(withManifests(drawScenarioFor(engine, seed), engine), engine),
     run(scenario) {
       const reconfigured = scenario.manifests && runReconfiguration(scenario, engine);
       const verdict = reconfigured ?? runReplication(scenario, engine);
@@ -123,6 +124,7 @@ function replication(engine: CampaignEngine): Campaign<ReconfiguringScenario> {
         'a lost disk': storeLoss?.backupAtMs === null,
         'a restored backup': typeof storeLoss?.backupAtMs === 'number',
         'an undeclared loss': storeLoss?.declared === false,
+        'a lost store and a reconfiguration': storeLoss !== undefined && reconfigured !== undefined,
         'a replica that stops on a rolled-back store': verdict.noticedLoss,
         'a rejoined replica whose vote is needed': verdict.votedAgain,
       };

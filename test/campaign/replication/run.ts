@@ -14,7 +14,7 @@ import { History } from './history.js';
 import type { CampaignContext, CampaignEngine } from './scenario.js';
 import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
 import { ServiceChecker } from './service-checker.js';
-import { StoreOperator, withStoreLoss } from './store-loss.js';
+import { StoreOperator } from './store-loss.js';
 
 /** The result of one run. */
 export interface ReplicationVerdict {
@@ -111,7 +111,10 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       }),
   );
   const operator =
-    storeLoss && new StoreOperator(storeLoss, honest.get(storeLoss.replica)!, world, engineChecker);
+    storeLoss &&
+    new StoreOperator(storeLoss, honest.get(storeLoss.replica)!, world, () =>
+      engineChecker.onStoreLost(storeLoss.replica, storeLoss.declared),
+    );
   const maxByzantine = engine.maxByzantine(replicas);
   // With an abstaining replica beside f Byzantine ones, everything is promised except progress.
   const mayStall = storeLoss !== undefined && byzantine.size > 0 && byzantine.size === maxByzantine;
@@ -194,21 +197,7 @@ export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): M
 export function drawScenarioFor(
   engine: CampaignEngine,
   seed: number,
-  fixed: FixedParameters = {},
-): ReplicationScenario {
-  const scenario = drawWithAdversaries(engine, seed, fixed);
-  // A lost store may displace a Byzantine replica, so a scenario with fixed parameters gets none.
-  return Object.keys(fixed).length > 0
-    ? scenario
-    : withStoreLoss(scenario, engine.maxByzantine(scenario.replicas));
-}
-
-type FixedParameters = Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] };
-
-function drawWithAdversaries(
-  engine: CampaignEngine,
-  seed: number,
-  { adversaries, ...fixed }: FixedParameters,
+  { adversaries, ...fixed }: Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] } = {},
 ): ReplicationScenario {
   if (engine.maxByzantine(4) === 0) return drawReplicationScenario(seed, fixed);
   const random = new Random(seed).fork('faulty');

@@ -3,10 +3,10 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { quorum } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { World } from '../../../src/sim/network/world.js';
-import type { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
 import { tally } from '../../../src/sim/replication/payments.js';
 import type { ReplicaNode, StoreBackup } from '../../../src/sim/replication/replica-node.js';
-import type { ReplicationScenario, StoreLoss } from './scenario.js';
+import type { ReconfiguringScenario } from './reconfiguration/scenario.js';
+import type { CampaignEngine, ReplicationScenario, StoreLoss } from './scenario.js';
 
 /** The time after healing by which the other replicas have agreed on a leader and a log. */
 const SETTLED_MS = 60_000;
@@ -15,15 +15,23 @@ const SETTLED_MS = 60_000;
  * Adds the loss of one honest replica's store to some scenarios, and makes the replicas of some others start
  * without being told that they are new.
  */
-export function withStoreLoss(scenario: ReplicationScenario, maxByzantine: number): ReplicationScenario {
+export function withStoreLoss(
+  scenario: ReconfiguringScenario,
+  engine: CampaignEngine,
+): ReconfiguringScenario {
   const random = new Random(scenario.seed).fork('store-loss');
-  const { replicas, healsAtMs } = scenario;
-  if (replicas < 3 || !random.chance(0.35))
-    return { ...scenario, asksPeers: scenario.byzantine.length === 0 && random.chance(0.5) };
-  const declared = random.chance(0.6);
+  const { replicas, healsAtMs, manifests } = scenario;
+  const maxByzantine = engine.maxByzantine(replicas);
+  // A bank that leaves may take the last copy of a state along, so only changes that keep all banks meet a loss.
+  const keepsBanks = (manifests ?? []).every(
+    ({ banks }) => banks.filter((bank) => bank < replicas).length === replicas,
+  );
+  if (replicas < 3 || !keepsBanks || !random.chance(0.35))
+    return { ...scenario, asksPeers: !manifests && scenario.byzantine.length === 0 && random.chance(0.5) };
+  const declared = manifests !== undefined || random.chance(0.6);
   // The replica counts among the faulty ones. A declared loss needs that only for progress, so some scenarios
   // keep all their Byzantine replicas.
-  const keepsAll = declared && random.chance(0.3);
+  const keepsAll = !manifests && declared && random.chance(0.3);
   const byzantine = scenario.byzantine.slice(0, keepsAll ? undefined : Math.max(0, maxByzantine - 1));
   const honest = [...Array(replicas).keys()].filter((i) => byzantine.every(({ replica }) => replica !== i));
   const atMs = 2 + random.int(healsAtMs + 2000);
@@ -54,7 +62,7 @@ export class StoreOperator {
     private readonly loss: StoreLoss,
     private readonly node: ReplicaNode,
     private readonly world: World,
-    engineChecker: EngineChecker,
+    onLoss: () => void,
   ) {
     if (loss.backupAtMs !== null)
       world.after(loss.backupAtMs, () => {
@@ -62,7 +70,7 @@ export class StoreOperator {
       });
     world.after(loss.atMs, () => {
       this.hasStruck = true;
-      engineChecker.onStoreLost(loss.replica, loss.declared);
+      onLoss();
       this.#restart(this.#backup, loss.declared ? 'lost' : undefined, loss.downMs);
     });
     node.onFailure = (failure) => {

@@ -171,8 +171,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/raft/leader.ts',
-        find: 'commit: Math.min(match, committed) }',
-        replace: 'commit: Math.max(0 * match, committed) }',
+        find: 'match.term === 0 ? 0 : Math.min(index, committed)',
+        replace: 'committed',
       },
     ],
     campaign: 'replication',

@@ -13,6 +13,7 @@ import { Caller } from '../caller.js';
 import { History } from '../history.js';
 import { behaviorsOf, LIVENESS_TIMEOUT_MS, type ReplicationVerdict } from '../run.js';
 import { type CampaignEngine, type ReplicationScenario, replicationNetworkOf } from '../scenario.js';
+import { StoreOperator } from '../store-loss.js';
 import { ManifestChecker } from './checker.js';
 import {
   ByzantineCore,
@@ -203,11 +204,25 @@ export function runReconfiguration(
       ([bank, node]) =>
         new Caller({ bank, node, world, scenario, checker, history, random: random.fork(`client/${bank}`) }),
     );
+  const { storeLoss } = scenario;
+  const operator =
+    storeLoss &&
+    new StoreOperator(storeLoss, honest.get(storeLoss.replica)!, world, () => {
+      for (const { engineChecker, nodes } of manifests)
+        engineChecker.onStoreLost(nodes.indexOf(storeLoss.replica), true);
+    });
   const isCurrent = ([node, { position, replica, executor }]: [number, MemberNode]): boolean =>
-    !world.isDown(node) && position === last && !replica.status.joining && executor.applied === checker.last;
+    !world.isDown(node) &&
+    position === last &&
+    !replica.status.joining &&
+    !replica.status.abstains &&
+    executor.applied === checker.last;
   const done = (): boolean =>
     checker.violations.length > 0 ||
-    (world.now >= healsAtMs && callers.every((caller) => caller.isDone) && members.every(isCurrent));
+    (world.now >= healsAtMs &&
+      operator?.hasStruck !== false &&
+      callers.every((caller) => caller.isDone) &&
+      members.every(isCurrent));
   try {
     const end = world.run({
       until: done,
