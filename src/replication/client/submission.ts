@@ -28,7 +28,7 @@ export interface Submission extends SubmitOptions {
   readonly operations: readonly Operation[];
 }
 
-/** What a replica knows about a submission of its own bank. */
+/** A replica's knowledge of a submission of its own bank. */
 export type SubmissionStatus =
   /** The submission was executed with these outcomes, one for each operation. This is final. */
   | { readonly status: 'executed'; readonly outcomes: readonly OperationOutcome[] }

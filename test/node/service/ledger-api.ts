@@ -9,14 +9,15 @@ export const hasSqlite = await loadSqlite().then(
 
 /**
  * The source of a state machine that counts how often each operation is executed, under `count/ID`. Its result
- * is the operation's position in the whole order.
+ * is the operation's position in the whole order. Operations of the kind `padding` only take up space.
  */
 export const COUNTING_MACHINE = `
 const read = (bytes) => (bytes ? JSON.parse(new TextDecoder().decode(bytes)) : 0);
 const write = (value) => new TextEncoder().encode(JSON.stringify(value));
 export const machine = {
-  kinds: { count: [1] },
-  execute({ payload }, state) {
+  kinds: { count: [1], padding: [1] },
+  execute({ kind, payload }, state) {
+    if (kind === 'padding') return undefined;
     for (const key of ['count/' + read(payload), 'total']) state.set(key, write(read(state.get(key)) + 1));
     return state.get('total');
   },

@@ -15,6 +15,7 @@ it.skipIf(!hasSqlite)(
     onTestFailed(() =>
       console.log(
         nodes.lines
+          .filter(({ msg }) => !String(msg).startsWith('link'))
           .slice(-80)
           .map((line) => JSON.stringify(line))
           .join('\n'),
@@ -54,11 +55,20 @@ it.skipIf(!hasSqlite)(
     await nodes.kill(['c']);
     rmSync(nodes.at('c/state'), { recursive: true });
     await progress(members.filter((bank) => bank !== 'c'));
-    // After a checkpoint the others no longer have the old entries, so the bank has to fetch the state.
-    expect((await nodes.apis.get('a')!.post('/log/checkpoint', {})).status).toBe(200);
+    // The others keep 1 MiB of entries below a checkpoint. With more than that, the bank has to fetch the state.
+    const operations = Array(2).fill({ kind: 'padding', payload: 'x'.repeat(60_000) });
+    const apiOfA = nodes.apis.get('a')!;
+    const padded = Array.from({ length: 10 }, (_, i) =>
+      apiOfA.post('/log/operations', { operations }, { 'idempotency-key': `padding-${i}` }),
+    );
+    for (const { status } of await Promise.all(padded)) expect(status).toBe(200);
+    expect((await apiOfA.post('/log/checkpoint', {})).status).toBe(200);
     await nodes.spawn(['c'], '--log', 'lost');
     await progress();
     await nodes.said(['c'], 'log restored');
+    // The keys of operations from before the loss are part of the fetched state.
+    const repeated = await nodes.apis.get('c')!.count('c-0');
+    expect(repeated.body.outcomes).toEqual([{ type: 'done', value: submitters.acknowledged.get('c-0') }]);
 
     // Without this bank, a quorum needs the votes of both banks that have returned.
     await nodes.kill(['d']);
