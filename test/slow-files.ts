@@ -83,6 +83,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/dispersal/slice-check.test.ts',
   'test/protocol/signing/bounds.test.ts',
   'test/replication/linear/campaign.test.ts',
+  'test/replication/log/service.test.ts',
+  'test/replication/monitor/cluster.test.ts',
   'test/replication/pbft/adversaries.test.ts',
   'test/sim/adversaries/dispersal.test.ts',
   'test/sim/adversaries/adversaries.test.ts',

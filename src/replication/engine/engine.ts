@@ -321,8 +321,8 @@ export function stateDiverged(index: number, replicas: readonly number[]): never
     { code: 'STATE_DIVERGED', index, replicas },
     `this replica's state after entry ${index} differs from that of replicas ${replicas.join(', ')}. ` +
       'The state machine is not deterministic (it may read a clock, random numbers or anything outside its state), ' +
-      'its version differs among the banks, or a store is damaged. Fix the cause, and then replace the state of ' +
-      'each replica that stopped',
+      'its version differs among the banks, or a store is damaged. Fix the cause. If a quorum of replicas still runs, ' +
+      'restart this one on an empty store, as after a lost disk',
   );
 }
 

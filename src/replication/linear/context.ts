@@ -18,7 +18,7 @@ import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.
 /** The timeouts and sizes of the linear engine. They may differ among replicas. */
 export interface LinearSettings {
   /**
-   * The milliseconds that the oldest operation may wait before this replica asks for a view change. Doubles
+   * The milliseconds that pending operations may wait without progress before this replica asks for a view change. Doubles
    * once f + 1 leaders have failed. Default: 5,000.
    */
   readonly timeout: number;

@@ -10,7 +10,7 @@
  * - There are two voting phases, not three. A new leader justifies its proposal with a timeout certificate,
  * and a view change takes O(n²) unsigned wishes.
  * - Heights are not pipelined. A block carries many payloads instead.
- * - The leader stays until it fails to serve the oldest operation.
+ * - The leader stays until the operations log finds that it censors a bank or is too slow.
  *
  * height.ts decides one block, view-synchronizer.ts picks the leader, block-sync.ts serves lagging replicas,
  * and checkpoints.ts decides what may be pruned. See docs/linear.md for the costs and the argument.

@@ -73,8 +73,8 @@ export class ViewSynchronizer {
   }
 
   /**
-   * Notes that the oldest pending operation has changed, which restarts the leader's timer. Deciding other
-   * operations does not restart it.
+   * Notes that the operations log has seen progress, which restarts the leader's timer. A decided block alone
+   * does not restart it.
    */
   onOldestChanged(isWaiting: boolean): void {
     if (this.#isWaiting) this.#lastServedView = this.#view;

@@ -80,6 +80,11 @@ export class LeaderMonitor {
     return Math.min(1, Math.max(...this.#debts) / SLOW_DEBT);
   }
 
+  /** Returns whether a leader that may be Byzantine has lately served this bank too slowly. */
+  owes(bank: number): boolean {
+    return this.maxByzantine > 0 && this.#debts[bank]! > 0;
+  }
+
   /** Returns whether a bank has got its share of the minimum throughput since the last tick. */
   hasShare(bank: number): boolean {
     return this.#served[bank]! * this.banks >= MIN_THROUGHPUT;

@@ -24,7 +24,7 @@ export class RequestAdmission {
   readonly #allowances = new Allowances({ forgeries: MAX_FORGERIES });
 
   constructor(
-    private readonly options: AdmissionOptions,
+    private readonly options: AdmissionOptions & { readonly index: number },
     private readonly effects: LogEffects,
     private readonly status: () => EngineStatus,
     private readonly monitor: LeaderMonitor,
@@ -93,6 +93,12 @@ export class RequestAdmission {
   #makeReady(pending: PendingBatch): void {
     this.#pool.makeReady(pending);
     this.#forward([pending]);
+    // The others can hold the leader only to batches that they know, and a client relays late.
+    const { index, replicas } = this.options;
+    if (pending.signed.batch.bank !== index || !this.monitor.owes(index)) return;
+    const { leader } = this.status();
+    for (let to = 0; to < replicas; to++)
+      if (to !== index && to !== leader) this.effects.send(to, { type: 'relay', batch: pending.signed });
   }
 
   /** Asks the store whether a batch was already executed. */

@@ -11,7 +11,7 @@ import { PbftWal } from './wal.js';
  */
 export interface PbftSettings {
   /**
-   * The time that the oldest operation may wait at a backup before the backup complains about the primary.
+   * The time that pending operations may wait without progress at a backup before the backup complains about the primary.
    * Default: 5,000.
    */
   readonly request: number;

@@ -676,6 +676,14 @@ export const admission = [
       attack: 'a replica that hears from nobody',
     },
     {
+      name: 'slowness-kept-private',
+      fault: 'lets the other followers see only the end of each wait',
+      file: 'log/request-admission.ts',
+      find: '!this.monitor.owes(index)',
+      replace: 'true',
+      attack: 'a replica that is served slowly',
+    },
+    {
       name: 'minimum-never-relaxed',
       fault: 'replaces leader after leader on a slow network',
       file: 'log/leader-monitor.ts',

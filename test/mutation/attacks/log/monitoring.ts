@@ -68,6 +68,15 @@ export const MONITORING_RULES: Record<string, () => void> = {
     backlog.isSlowAt(2, 1, 125);
     ok(backlog.isSlowAt(1, 1));
   },
+  'a replica that is served slowly shows its next batches to the other followers at once'() {
+    const harness = new Harness().follow().submit(one(1));
+    equal(harness.sentOf('relay').length, 0);
+    harness.tick(6).order(one(1)).submit(one(2)).relay(one(1, 1));
+    deepEqual(
+      harness.sentOf('relay').map(({ to }) => to),
+      [1, 3],
+    );
+  },
   'a slow leader that the others keep is pardoned once it is punctual'() {
     const harness = new Harness().follow().relay(one(1)).tick(30).order(one(1));
     ok(harness.tick(TICKS_PER_TIMEOUT).waiting);
