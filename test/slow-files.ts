@@ -18,6 +18,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/service/service.test.ts',
   'test/node/service/oprf.test.ts',
   'test/node/service/replication.test.ts',
+  'test/node/service/stale-records.test.ts',
   'test/node/service/one-ledger.test.ts',
   'test/cli/commands/reconcile-sensitive.test.ts',
   'test/cli/commands/reconcile-bank-statements.test.ts',

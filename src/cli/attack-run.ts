@@ -188,7 +188,7 @@ export class AttackRun {
     if (!round || round.startedAt !== undefined || going <= 2 * this.#manifest.faults) return;
     round.startedAt = performance.now();
     this.#firstStartedAt ??= round.startedAt;
-    this.#step((node) => node.startEpoch(epoch, round.dataset));
+    this.#step((node) => node.startEpoch(epoch, round.dataset, run));
   }
 
   /**

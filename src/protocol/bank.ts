@@ -113,6 +113,8 @@ export class Bank {
   /** Set during a step in which the bank saw a signature of its own that is missing from its log. */
   #amnesiaDetected = false;
   readonly #epochSync: EpochSync;
+  /** The latest run whose records the host has withdrawn. */
+  #withdrawn = { epoch: -1, run: 0 };
   #chain: ChainState;
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
@@ -233,6 +235,9 @@ export class Bank {
           this.#guard(this.index, () => this.#epoch?.onStoredRecords(own));
         }
         break;
+      case 'withdraw':
+        this.#withdrawn = input;
+        break;
       case 'message':
         this.#receive(input.from, input.bytes);
         break;
@@ -293,7 +298,9 @@ export class Bank {
     if (this.#epoch) {
       const next = this.#epoch.next();
       if (!next) {
-        if (run > Math.max(...this.#epoch.runs.loaded)) this.#epoch.moveTo(this.#runRecords(input));
+        if (run <= Math.max(...this.#epoch.runs.loaded)) return;
+        const records = this.#runRecords(input);
+        this.#guard(this.index, () => this.#epoch?.moveTo(records));
         return;
       }
       this.#previous = this.#epoch;
@@ -317,6 +324,7 @@ export class Bank {
         get own() {
           return runs.active.own;
         },
+        isWithdrawn: () => this.#withdrawn.epoch === setting.chain.epoch && runs.active.own.run <= this.#withdrawn.run,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
         get overrideOffer() {
           return runs.active.overrideOffer;

@@ -33,6 +33,8 @@ export interface EpochContext extends BankContext {
   readonly secrets: BankSecrets;
   /** This bank's records. They change with the run, but never in a view that has used them. */
   readonly own: OwnData;
+  /** Returns whether the host has withdrawn those records, so that no further view may use them. */
+  readonly isWithdrawn: () => boolean;
   /**
    * The number of sketch symbols that this bank first sends or requests when it cannot estimate how much the
    * datasets differ. Banks need not agree on it.

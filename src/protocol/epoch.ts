@@ -191,7 +191,10 @@ export class Epoch implements ConsensusApplication {
    */
   moveTo(records: RunRecords): void {
     this.runs.queue(records);
-    if (this.#state.stage !== 'closing' && !this.#current?.usesRecords) this.runs.advance();
+    if (this.#state.stage !== 'closing' && !this.#current?.usesRecords) {
+      this.runs.advance();
+      this.#current?.onRecords();
+    }
   }
 
   /** Handles the host's answer to a `records-request` output. */

@@ -292,6 +292,15 @@ export class Node {
     });
   }
 
+  /**
+   * Withdraws the records of a run because they have grown too old. The bank finishes the view that is using
+   * them, and any value that may have been decided, but offers them for no other draft. The call of
+   * {@link Node.reconcile} stays pending until the epoch is sealed or a call for a later run replaces it.
+   */
+  withdraw(epoch: number, run: number): void {
+    this.#enqueue({ input: { type: 'withdraw', epoch, run } });
+  }
+
   /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
   catchUp(): void {
     this.#enqueue({ input: { type: 'catch-up' } });

@@ -115,6 +115,11 @@ export class RemoteSignerNode {
     );
   }
 
+  /** Like {@link Node.withdraw}. */
+  withdraw(epoch: number, run: number): Promise<void> {
+    return this.#epochs({ type: 'withdraw', epoch, run });
+  }
+
   /** Like {@link Node.catchUp}. */
   catchUp(): Promise<void> {
     return this.#epochs({ type: 'catch-up' });

@@ -61,6 +61,7 @@ export const epochRequestCodec = (schema: Schema) =>
     'oprf-evaluate': { readonly dataset: Dataset };
     'oprf-transcript': { readonly keyDigest: Uint8Array };
     'oprf-status': object;
+    withdraw: { readonly epoch: number; readonly run: number };
   }>({
     status: struct({}),
     reconcile: struct({
@@ -78,6 +79,7 @@ export const epochRequestCodec = (schema: Schema) =>
     'oprf-evaluate': struct({ dataset: datasetCodec(schema) }),
     'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
     'oprf-status': struct({}),
+    withdraw: struct({ epoch: u53, run: u53 }),
   });
 
 /** The requests to the replica service. */

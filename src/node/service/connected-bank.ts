@@ -236,6 +236,7 @@ export async function openConnectedBank(
       reconcile: (dataset, options) =>
         node.reconcile(dataset, { ...options, overrideSets: overrides.offers() }),
       signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
+      withdraw: async (epoch, run) => node.withdraw(epoch, run),
       catchUp: async () => node.catchUp(),
       history,
       close: () =>

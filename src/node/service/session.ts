@@ -260,10 +260,8 @@ export class Session {
       case 'begin':
         return this.#begin(output, connected);
       case 'withdraw':
-        return this.dependencies.log.alert('warn', 'records withdrawn', {
-          epoch: output.epoch,
-          ...runFields(output.run),
-        });
+        this.dependencies.log.alert('warn', 'records withdrawn', { epoch: output.epoch, ...runFields(output.run) });
+        return connected.withdraw(output.epoch, output.run);
       case 'catch-up':
         return connected.catchUp();
       case 'sign':

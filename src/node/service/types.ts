@@ -30,7 +30,7 @@ export interface NodeSetup {
 export interface ConnectedBank
   extends Pick<
     RemoteSignerNode,
-    'status' | 'reconcile' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
+    'status' | 'reconcile' | 'withdraw' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
   > {
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];

@@ -96,6 +96,8 @@ export function epochService({
             return latest;
           case 'catch-up':
             return node.catchUp();
+          case 'withdraw':
+            return node.withdraw(request.epoch, request.run);
           case 'history':
             return node.history(request.epoch);
           case 'sign-root':

@@ -69,6 +69,8 @@ export class EpochGate {
   /** The time at which this process passed the run of `begun` to the bank. */
   private startedAt: Instant | null = null;
   private isWithdrawn = false;
+  /** Whether the bank has read a changed export since a quorum began to prepare the run. */
+  private hasReread = false;
   private backoff = 1;
   private isOverdue = false;
   private reading: { readonly run: number; readonly since: Instant } | null = null;
@@ -94,6 +96,11 @@ export class EpochGate {
   /** The latest run that the bank asks for, or 0 for none. */
   get wish(): number {
     return Math.max(this.ownWish, this.firmWish);
+  }
+
+  /** Whether this process has started the epoch, so that the bank receives its seal without asking. */
+  get isStarted(): boolean {
+    return this.startedAt !== null;
   }
 
   /** Returns the banks that are not ready for this bank's run. */
@@ -224,6 +231,7 @@ export class EpochGate {
     this.stage = 'waiting';
     this.selectedAt = now;
     this.isOverdue = false;
+    this.hasReread = false;
     this.preparedSince &&= now;
     this.timeout = null;
   }
@@ -232,8 +240,10 @@ export class EpochGate {
   #prepare(tick: BarrierTick, now: Instant, isHeld: boolean): void {
     const { records, run, epoch } = this;
     if (records) {
-      // Once a quorum is ready, a new export does not delay the run.
-      const isChanged = tick.isExportChanged && !(isHeld && this.timeout);
+      // While a quorum prepares the run, a new export delays it only once, and not at all once they are ready.
+      // Exports that are rewritten more often than the slowest bank can read would otherwise stop all epochs.
+      const isChanged = tick.isExportChanged && !(isHeld && (this.timeout || this.hasReread));
+      this.hasReread = isHeld && (this.hasReread || isChanged);
       const isAged = timeSince(records.receivedAt, now) > this.backoff * preparationTimeout(this.options);
       // A later run does not interrupt OPRF evaluation, which might otherwise never finish.
       const isOutdated = (records.run !== run || isAged) && tick.evaluation === 'ready';

@@ -178,10 +178,15 @@ export class StartBarrier {
     this.#announce(tick.linked, now.elapsed);
   }
 
-  /** Asks for missed seals once an honest bank has been ahead for Δ, in which a seal may arrive by itself. */
+  /**
+   * Asks for missed seals once an honest bank has been ahead for Δ, in which a seal may arrive by itself. Before
+   * the bank has started the epoch, any bank's claim suffices: the only one with the seal may be needed next.
+   */
   #catchUp(now: number): void {
     const { delta, thresholds } = this.options;
-    if (this.board.epoch <= this.epoch) this.catchUpAt = null;
+    const { board, epoch, gate } = this;
+    const isBehind = gate.isStarted ? board.epoch > epoch : board.support(epoch, () => false) > 0;
+    if (!isBehind) this.catchUpAt = null;
     else if (this.catchUpAt === null) this.catchUpAt = now + delta;
     else if (now >= this.catchUpAt) {
       // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.

@@ -129,7 +129,7 @@ export class StatusBoard {
   namedRuns(epoch: number): number[] {
     const wishes = this.banksWith(epoch, ({ wish }) => wish > 0).map((bank) => this.statuses.get(bank)!.wish);
     return [...new Set(wishes)]
-      .filter((run) => this.support(epoch, ({ wish }) => wish === run) > this.thresholds.faults)
+      .filter((run) => wishes.filter((wish) => wish === run).length > this.thresholds.faults)
       .sort((a, b) => b - a);
   }
 

@@ -117,6 +117,7 @@ export class View {
   readonly #leader: number;
   readonly #attester: Attester;
   #state: ViewState;
+  #usesRecords = false;
 
   /** @param justification the timeout certificate of the previous view; null in view 0 */
   constructor(
@@ -141,13 +142,15 @@ export class View {
 
   /** Whether this bank has begun to use its records in the view, so that it cannot change its run now. */
   get usesRecords(): boolean {
-    return this.leads || this.phase === 'active';
+    return this.#usesRecords;
   }
 
   /** Starts the leader's work, if this bank is the leader. */
   begin(): void {
-    if (!this.leads) return;
     const { context, number, justification } = this;
+    // A leader without records can only repropose. Otherwise it stays silent, and the view times out.
+    if (!this.leads || (context.isWithdrawn() && !justification?.certificate)) return;
+    this.#usesRecords = true;
     const { consensus, activeBanks, commitment } = this.parts;
     const proposer = new Proposer(
       context,
@@ -159,6 +162,13 @@ export class View {
       commitment(),
     );
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
+  }
+
+  /** Joins the view with the records of a later run, if it had to stay out because its records were withdrawn. */
+  onRecords(): void {
+    const state = this.#state;
+    if (state.phase === 'active') this.#onJustified(state);
+    else if (state.phase === 'awaiting-new-view') this.begin();
   }
 
   /** Leader only: proposes the value that an earlier view may have decided. */
@@ -224,6 +234,7 @@ export class View {
    * arrived.
    */
   #onJustified(state: ActiveState): void {
+    this.#usesRecords ||= !this.context.isWithdrawn();
     if (state.unjustified) this.#onReproposal(state, this.#leader, state.unjustified);
     if (!this.parts.consensus.justification?.certificate && state.role.kind === 'follower')
       this.#sendCommitment(state);
@@ -234,6 +245,7 @@ export class View {
    * neither: its view is abandoned, so it could only use the symbols to learn about this bank's records.
    */
   #sendCommitment(state: ActiveState): void {
+    if (!this.#usesRecords) return;
     if (this.context.isProvenFaulty(this.#leader)) return;
     const { commitment } = this.parts;
     const responder = new SketchResponder(this.context, state.newView);
@@ -495,11 +507,11 @@ export class View {
   }
 
   /**
-   * Whether a commitment or a fresh draft is of this bank's run. Others are refused before their commitments
+   * Whether a commitment or a fresh draft is of the run that this bank takes part with. Others are refused before their commitments
    * reach the equivocation detector, which would remember one for every run that a Byzantine bank names.
    */
   #isOwnRun(subject: SignedCommitment | DraftHeader): boolean {
-    return runOf(subject) === this.context.own.run;
+    return this.#usesRecords && runOf(subject) === this.context.own.run;
   }
 
   #isSlot(slot: Slot): boolean {

@@ -49,6 +49,12 @@ export type Input =
       readonly run: number;
       readonly dataset: Dataset | null;
     }
+  /**
+   * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has used
+   * them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later run, but
+   * it still votes for a reproposal. A restart undoes the withdrawal.
+   */
+  | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
   /** Bytes that arrived on the authenticated link from bank `from`. They may be arbitrary. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that the bank set has expired. */

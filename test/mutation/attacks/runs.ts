@@ -55,6 +55,12 @@ class RunNet extends Net {
     return this;
   }
 
+  /** Withdraws the records of a run at these banks. */
+  withdraw(run: number, banks = ALL): this {
+    for (const bank of banks) this.input(bank, { type: 'withdraw', epoch: 0, run });
+    return this;
+  }
+
   /** Restarts these banks from their logs, in this run. */
   restartIn(run: number, banks = ALL): this {
     for (const bank of banks) {
@@ -151,6 +157,29 @@ export async function runAttacks(): Promise<Attacks> {
       const net = new RunNet(fixture).move(1, [leader, first]).run(LONG);
       return net.move(2).expectSeal(2);
     },
+
+    'banks that were cut off meet again after they have withdrawn their records'() {
+      const isCutOff = (_: Packet, now: number): boolean => now < 40 * DELTA;
+      const net = new RunNet(fixture, losing(isCutOff)).move(1).run(35 * DELTA);
+      const before = net.packets('commitment').length + net.packets('new-view').length;
+      net.withdraw(1).run(LONG);
+      const after = net.packets('commitment').length + net.packets('new-view').length;
+      const movedAt = net.now;
+      return [
+        ...violation(after > before, 'freshness: withdrawn records are offered'),
+        ...net.move(2).expectSeal(2),
+        ...violation(net.now > movedAt + 3 * DELTA, 'termination: the later run waits for a later view'),
+      ];
+    },
+
+    'a bank withdraws its records before it has committed to them'() {
+      const net = new RunNet(fixture).move(1).withdraw(1, [first]);
+      const violations = net.expectSeal(1);
+      const offers = [...net.sentBy(first, 'commitment'), ...net.sentBy(first, 'inclusion-request')];
+      return [...violation(offers.length > 0, 'freshness: withdrawn records are offered'), ...violations];
+    },
+
+    'a value is locked, and all banks withdraw their records': () => locked().withdraw(1).expectSeal(1),
 
     'the banks are split between two runs for several views'() {
       const net = new RunNet(fixture)

@@ -352,6 +352,7 @@ describe('entering an epoch under the private profile', () => {
       status: async () => ({}),
       linked: () => [1, 2, 3],
       announce() {},
+      stopForwarding() {},
     };
     const stageAt = async (now: number) => {
       at.now = now;

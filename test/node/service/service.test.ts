@@ -129,7 +129,8 @@ describe('nodes in service', () => {
     rmSync(world.at('a/results'));
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
-    expect(readdirSync(world.at('a/state/from-0')).sort()).toEqual(['history', 'lock', 'log']);
+    const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !/^run-\d+$/.test(name));
+    expect(stored.sort()).toEqual(['history', 'lock', 'log']);
     expect(readdirSync(world.at('a/state/books'))).toContain('a.book');
   });
 

@@ -52,6 +52,7 @@ function subject(held: Uint8Array[] = []) {
     observe: () => {},
     observeCertificate: () => {},
     accuse: () => {},
+    isWithdrawn: () => false,
     isProvenFaulty: () => false,
     sendEvidence: () => {},
   };
