@@ -324,7 +324,8 @@ export class Bank {
         get own() {
           return runs.active.own;
         },
-        isWithdrawn: () => this.#withdrawn.epoch === setting.chain.epoch && runs.active.own.run <= this.#withdrawn.run,
+        isWithdrawn: () =>
+          this.#withdrawn.epoch === setting.chain.epoch && runs.active.own.run <= this.#withdrawn.run,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
         get overrideOffer() {
           return runs.active.overrideOffer;

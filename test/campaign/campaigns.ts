@@ -1,6 +1,8 @@
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
+import { MIN_COVERAGE, runBarrier } from './barrier/run.js';
+import { type BarrierScenario, drawBarrierScenario, smallerBarrierScenarios } from './barrier/scenario.js';
 import type { Campaign } from './campaign.js';
 import { ConsensusCampaign } from './consensus/run.js';
 import { type ConsensusScenario, drawConsensusScenario } from './consensus/scenario.js';
@@ -27,6 +29,7 @@ export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promis
   epochs,
   consensus,
   decisions,
+  barrier,
   ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
 };
 
@@ -102,6 +105,17 @@ function decisions(): Campaign<DecisionScenario> {
     smaller: smallerDecisionScenarios,
     maxShrinkRuns: 100,
     minCoverage: { 'a second attempt': 0.3, 'a crash and restart': 0.3, 'a vote bound by a lock': 0.05 },
+  };
+}
+
+/** The start barrier and the reconfiguration handshake, around an abstract epoch. */
+function barrier(): Campaign<BarrierScenario> {
+  return {
+    draw: drawBarrierScenario,
+    run: runBarrier,
+    smaller: smallerBarrierScenarios,
+    maxShrinkRuns: 60,
+    minCoverage: MIN_COVERAGE,
   };
 }
 

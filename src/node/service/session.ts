@@ -260,7 +260,10 @@ export class Session {
       case 'begin':
         return this.#begin(output, connected);
       case 'withdraw':
-        this.dependencies.log.alert('warn', 'records withdrawn', { epoch: output.epoch, ...runFields(output.run) });
+        this.dependencies.log.alert('warn', 'records withdrawn', {
+          epoch: output.epoch,
+          ...runFields(output.run),
+        });
         return connected.withdraw(output.epoch, output.run);
       case 'catch-up':
         return connected.catchUp();

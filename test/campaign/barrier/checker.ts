@@ -1,0 +1,184 @@
+/**
+ * The safety rules of the start barrier and the handshake. The campaign and the scripted attacks report what
+ * honest banks say and do to this checker, which shares no logic with the state machines.
+ */
+
+import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
+import type { ReconfigurationSignature } from '../../../src/protocol/reconfiguration/reconfiguration.js';
+
+/** Returns the id of a successor manifest. */
+export const successorId = (successor: number): Uint8Array => new Uint8Array(32).fill(successor);
+
+/** Returns a simulated signature. Byzantine banks of the tests call this only with their own index. */
+export const signatureOf = (bank: number, epoch: number, successor: Uint8Array): Uint8Array =>
+  Uint8Array.of(bank, epoch, successor[0]!, ...new Uint8Array(61).fill(7));
+
+export const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
+  equalBytes(signature, signatureOf(bank, epoch, successor));
+
+/** The records of one read. */
+export interface Records {
+  readonly epoch: number;
+  readonly run: number;
+  /** The simulated time at which the read ended. */
+  readonly readAt: number;
+  /** The version of the export. */
+  readonly version: number;
+  /** The time on the bank's wall clock after which the export is too old. */
+  readonly expiresAt: number | null;
+}
+
+/** Checks the epochs and the handshake under one manifest. */
+export class BarrierChecker {
+  /** The successor of the manifest, once an honest bank has stored one. */
+  successor: { readonly epoch: number; readonly id: number } | null = null;
+  /** For each fact, such as "go/epoch/run", the honest banks that have announced it. */
+  readonly #announced = new Map<string, Set<number>>();
+  /** The successor that each bank has signed, by "bank/epoch". */
+  readonly #signed = new Map<string, number>();
+  /** The records of the last run that each bank has begun, by "bank/epoch". */
+  readonly #begun = new Map<string, Records>();
+  /** The "bank/epoch" in which a bank has lost its promises with a restored backup. */
+  readonly #forgetful = new Set<string>();
+  /** The last scheduled run that was sealed. */
+  #lastScheduled = 0;
+
+  /** @param byzantine the number of Byzantine banks */
+  constructor(
+    private readonly thresholds: Thresholds,
+    private readonly byzantine: number,
+    readonly violations: string[] = [],
+  ) {}
+
+  require(holds: boolean, violation: () => string): void {
+    if (!holds && this.violations.length < 20) this.violations.push(violation());
+  }
+
+  hasSigned(bank: number, epoch: number): boolean {
+    return this.#signed.has(`${bank}/${epoch}`);
+  }
+
+  /** Notes that a bank returns from a backup, so that it may contradict itself in the epochs up to this one. */
+  onRestored(bank: number, through: number): void {
+    for (let epoch = 0; epoch <= through; epoch++) this.#forgetful.add(`${bank}/${epoch}`);
+  }
+
+  /**
+   * Checks a status that an honest bank has decided on.
+   * @param isLate whether an honest bank is past the status's epoch, which then supports every step
+   */
+  onStatus(bank: number, { epoch, wish, stage, run, consent }: BarrierStatus, isLate: boolean): void {
+    const { quorum } = this.thresholds;
+    this.#note(bank, `wish/${epoch}/${wish}`);
+    if (consent) this.#note(bank, `consent/${epoch}/${consent.successor[0]}`);
+    if (stage === 'ready' || stage === 'go') this.#note(bank, `ready/${epoch}/${run}`);
+    if (stage !== 'go') return;
+    this.#note(bank, `go/${epoch}/${run}`);
+    this.#note(bank, `go/${epoch}`);
+    this.require(
+      isLate || this.#count(`ready/${epoch}/${run}`) + this.byzantine >= quorum,
+      () => `haste: bank ${bank} says go in epoch ${epoch} before a quorum is ready for its run`,
+    );
+    this.require(
+      !this.hasSigned(bank, epoch) || this.#isForgetful(bank, epoch),
+      () => `exclusion: bank ${bank} says go in epoch ${epoch}, for which it signed a reconfiguration`,
+    );
+  }
+
+  /**
+   * Checks the start of a run.
+   * @returns false if the bank's write-ahead log would keep it from committing to these records
+   */
+  onBegin(bank: number, epoch: number, run: number, records: Records | null, isLate: boolean): boolean {
+    const where = `bank ${bank} begins run ${run} of epoch ${epoch}`;
+    this.require(
+      records?.epoch === epoch && records.run === run,
+      () => `freshness: ${where} with records of another`,
+    );
+    this.require(
+      isLate || this.#count(`wish/${epoch}/${run}`) > 0,
+      () => `validity: ${where}, which no honest bank named`,
+    );
+    this.require(
+      isLate || this.#count(`go/${epoch}/${run}`) + this.byzantine > 2 * this.thresholds.faults,
+      () => `haste: ${where} before 2f + 1 banks say go`,
+    );
+    const before = this.#begun.get(`${bank}/${epoch}`);
+    const isConsistent = !before || before.run < run || before === records;
+    this.require(
+      isConsistent || this.#isForgetful(bank, epoch),
+      () => `commitment: ${where} against what it began before`,
+    );
+    if (isConsistent && records) this.#begun.set(`${bank}/${epoch}`, records);
+    return isConsistent && !this.hasSigned(bank, epoch);
+  }
+
+  /**
+   * Checks a request for a bank's signature.
+   * @param consented the successor in the bank's folder, or 0 for none
+   * @returns false if the bank's write-ahead log would refuse to sign
+   */
+  onSign(bank: number, epoch: number, successor: number, consented: number): boolean {
+    const where = `bank ${bank} signs successor ${successor} for epoch ${epoch}`;
+    const isExcused = this.#isForgetful(bank, epoch);
+    const isOnly = (this.#signed.get(`${bank}/${epoch}`) ?? successor) === successor;
+    this.require(consented === successor, () => `consent: ${where} without its operator's consent`);
+    this.require(
+      this.#count(`consent/${epoch}/${successor}`) + this.byzantine >= this.thresholds.quorum,
+      () => `consent: ${where} before a quorum consents`,
+    );
+    this.require(isOnly || isExcused, () => `succession: ${where} after it signed another`);
+    this.require(
+      !this.#announced.get(`go/${epoch}`)?.has(bank) || isExcused,
+      () => `exclusion: ${where} after it said go`,
+    );
+    if (!isOnly || this.#begun.has(`${bank}/${epoch}`)) return false;
+    this.#signed.set(`${bank}/${epoch}`, successor);
+    return true;
+  }
+
+  /** Checks a reconfiguration that an honest bank is to store. Returns whether it is valid. */
+  onAssemble(epoch: number, successor: Uint8Array, signatures: readonly ReconfigurationSignature[]): boolean {
+    const id = successor[0]!;
+    const isSigned = signatures.every(({ bank, signature }) =>
+      verifySignature(bank, epoch, successor, signature),
+    );
+    const isQuorum = new Set(signatures.map(({ bank }) => bank)).size >= this.thresholds.quorum;
+    this.require(isSigned, () => `signatures: the reconfiguration for epoch ${epoch} has an invalid one`);
+    this.require(isQuorum, () => `signatures: the reconfiguration for epoch ${epoch} has too few`);
+    if (!isSigned || !isQuorum) return false;
+    this.successor ??= { epoch, id };
+    this.require(
+      this.successor.id === id && this.successor.epoch === epoch,
+      () => 'succession: two successors',
+    );
+    return true;
+  }
+
+  /** @param isOncePerTime whether one schedule alone calls for epochs, so that each scheduled time yields at most one */
+  onSeal(epoch: number, run: number, isOncePerTime: boolean): void {
+    this.require(
+      !this.successor || epoch < this.successor.epoch,
+      () => `succession: epoch ${epoch} is sealed under a manifest that has ended`,
+    );
+    if (!isOncePerTime || run % 1000 >= 500) return;
+    this.require(
+      run > this.#lastScheduled + 500,
+      () => `validity: run ${run} of epoch ${epoch} was already served`,
+    );
+    this.#lastScheduled = run;
+  }
+
+  #note(bank: number, fact: string): void {
+    this.#announced.set(fact, (this.#announced.get(fact) ?? new Set<number>()).add(bank));
+  }
+
+  #count(fact: string): number {
+    return this.#announced.get(fact)?.size ?? 0;
+  }
+
+  #isForgetful(bank: number, epoch: number): boolean {
+    return this.#forgetful.has(`${bank}/${epoch}`);
+  }
+}
