@@ -4,12 +4,14 @@ import type { Attacks } from '../attack.js';
 import { ADMISSION_RULES } from './admission.js';
 import { ALLOWANCE_RULES } from './allowances.js';
 import { MONITORING_RULES } from './monitoring.js';
+import { SUBMISSION_RULES } from './submissions.js';
 import { TRANSFER_RULES } from './transfer.js';
 
 /** The rules by subject and title. Each throws if it is broken. */
 export const LOG_RULES = {
   admission: ADMISSION_RULES,
   'state transfer': TRANSFER_RULES,
+  submissions: SUBMISSION_RULES,
   monitoring: MONITORING_RULES,
   'the allowances of the engines': ALLOWANCE_RULES,
 };
