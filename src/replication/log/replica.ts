@@ -1,6 +1,6 @@
 /**
  * The operations log: everything that a replicated state machine needs on top of any engine. It admits and
- * batches client requests (request-admission.ts, batch-pool.ts), schedules execution and checkpoints, and
+ * pools batches (request-admission.ts, batch-pool.ts), schedules execution and checkpoints, and
  * transfers state to replicas that have fallen behind (state-transfer.ts). It reaches the store only through
  * tasks for the `Executor`.
  */
@@ -221,10 +221,7 @@ export class Replica {
     };
   }
 
-  /**
-   * The number of Byzantine replicas that the engine tolerates. A client needs `maxByzantine + 1` matching
-   * replies.
-   */
+  /** The number of Byzantine replicas that the engine tolerates. */
   get maxByzantine(): number {
     return this.#engine.maxByzantine;
   }

@@ -45,7 +45,7 @@ const outcomesCodec = list(
   'outcomes',
 );
 
-/** Encodes a batch's outcomes canonically, so that clients can compare replies byte for byte. */
+/** Encodes a batch's outcomes for the state. */
 export const encodeOutcomes = (outcomes: readonly OperationOutcome[]): Uint8Array =>
   encode(outcomesCodec, outcomes);
 /** @throws an encoding error */
