@@ -27,6 +27,7 @@ import { replication } from './mutations/replication.mjs';
 import { runs } from './mutations/runs.mjs';
 import { schedule } from './mutations/schedule.mjs';
 import { signer } from './mutations/signer.mjs';
+import { submissions } from './mutations/submissions.mjs';
 import { sync } from './mutations/sync.mjs';
 import { totals } from './mutations/totals.mjs';
 import { views } from './mutations/views.mjs';
@@ -65,4 +66,5 @@ export const mutations = [
   ...engines,
   ...replication,
   ...admission,
+  ...submissions,
 ];

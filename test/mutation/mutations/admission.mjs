@@ -11,7 +11,7 @@ import { calmWith } from '../../campaign/replication/calm.mjs';
  *   each `file` is a path under `src/replication`
  * @returns {Mutation[]}
  */
-const breaking = (guarantee, faults) =>
+export const breaking = (guarantee, faults) =>
   faults.map(({ file, find, replace, alarm = /^broken:/, ...rest }) => ({
     ...rest,
     guarantee,

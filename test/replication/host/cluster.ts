@@ -86,6 +86,8 @@ export class Cluster {
   readonly failures: unknown[] = [];
   /** The replicas whose incoming and outgoing messages are dropped. */
   readonly isolated = new Set<number>();
+  /** The replicas whose outgoing messages are dropped. */
+  readonly muted = new Set<number>();
   /** Called after the effects of each step have been carried out, with the number of messages that it sent. */
   onStep: (index: number, sent: number) => void = () => {};
   readonly #random = new Random(1);
@@ -153,7 +155,7 @@ export class Cluster {
     const host = this.hosts[index]!;
     const { send, timers, output } = host.step(inputs);
     for (const { to, bytes } of send)
-      if (!this.isolated.has(index) && !this.isolated.has(to))
+      if (!this.muted.has(index) && !this.isolated.has(index) && !this.isolated.has(to))
         this.#schedule(1, to, { type: 'message', from: index, bytes });
     for (const { id, after } of timers) {
       this.#events = this.#events.filter(

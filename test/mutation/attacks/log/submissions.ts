@@ -322,6 +322,20 @@ export const SUBMISSION_RULES: Record<string, () => void> = {
     deliverOld(batchesOf(cluster, bank) + BATCH_WINDOW);
     deepEqual(codesOf(cluster.run(1000)), [ROLLED_BACK]);
   },
+  'compaction keeps the unanswered batches and the highest number'() {
+    const cluster = new Cluster('raft', { interval: 1 });
+    const bank = cluster.follower;
+    cluster.submit(bank, add('x'));
+    cluster.run(100).close(bank).open(bank).run(5000);
+    // The bank's own messages are lost, while the entries of another bank make it compact its log.
+    cluster.muted.add(bank);
+    cluster.submit(bank, add('x'));
+    cluster.submit((bank + 1) % 4, add('y'));
+    equal(count(cluster.run(100), 'y', bank), 1);
+    cluster.muted.clear();
+    cluster.close(bank).open(bank).run(5000);
+    deepEqual([count(cluster, 'x'), ...codesOf(cluster)], [2]);
+  },
   'a replica whose write or sync fails sends nothing, and stops'() {
     for (const failing of ['write', 'sync'] as const) {
       const cluster = new Cluster('raft');
