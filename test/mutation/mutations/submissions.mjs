@@ -21,8 +21,8 @@ export const submissions = [
       name: 'keys-shared-by-banks',
       fault: 'keeps the keys of all banks under one name',
       file: 'operations/bank-records.ts',
-      find: '`key/${bank}/${key}`',
-      replace: '`key/${key}`',
+      find: 'key: (bank: string, key: string) =>',
+      replace: "key: (_: string, key: string, bank = '') =>",
       attack: 'each bank has its own',
     },
     {
