@@ -18,7 +18,6 @@ export {
   type Role,
 } from '../protocol/config/roles.js';
 export type { StepEffects } from '../protocol/wire/effects.js';
-export type { ClientError } from './client/client.js';
 export type { SubmissionError, SubmissionStatus, SubmitOptions } from './client/submission.js';
 export { type Decision, proposeDecision } from './decisions/decision.js';
 export {

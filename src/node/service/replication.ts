@@ -283,6 +283,6 @@ function adviceFor(code: string): string {
     return 'install the state machine that the other banks run, and restart';
   if (code === 'STATE_DIVERGED')
     return `make the state machine deterministic and equal at all banks; then stop, ${REPLACE_STORE}`;
-  if (/^REPLICA_(LOG_INCOMPLETE|ROLLED_BACK)$/.test(code)) return 'restart once with --log lost';
+  if (code === 'REPLICA_ROLLED_BACK') return 'restart once with --log lost';
   return `stop, ${REPLACE_STORE}`;
 }

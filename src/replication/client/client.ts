@@ -18,7 +18,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { BankRecordReader } from '../operations/bank-records.js';
 import {
@@ -36,31 +36,15 @@ import type { BatchResult } from '../operations/task.js';
 import { type BatchContents, Batcher, type BatchPart } from './batcher.js';
 import { measureSubmission, type Submission, type SubmissionStatus, submissionError } from './submission.js';
 
-/** The reason why a client stops its replica. */
-export type ClientError = {
-  /**
-   * A batch under this bank's signature was executed that its write-ahead log does not have. The store was
-   * restored from a backup or replaced, or a second replica runs with the same keys.
-   */
-  readonly code: 'REPLICA_LOG_INCOMPLETE';
-  /** The number of that batch. */
-  readonly number: number;
-  /** The highest batch number in the log. */
-  readonly highest: number;
-};
-
 const entryCodec = union<{
   /** A batch is about to be sent. Its result is not logged, because the state has it. */
   sent: { readonly signed: SignedBatch };
-  /** Another batch has taken this number, so ours is signed again under a new one. */
-  displaced: { readonly number: number };
   /** All numbers up to this one have been used. */
   used: { readonly number: number };
   /** The log was lost. Batches that it had may have any number up to `through`, which is null until known. */
   lost: { readonly through: number | null };
 }>({
   sent: struct({ signed: signedBatchCodec }),
-  displaced: struct({ number: u53 }),
   used: struct({ number: u53 }),
   lost: struct({ through: nullable(u53) }),
 });
@@ -94,6 +78,8 @@ export interface ClientEffects {
   reject(ticket: number, error: ConcordatError): void;
   /** Reports that a batch was executed which this client signed after the last loss of its log, if any. */
   executed(): void;
+  /** Stops the replica, because this evidence shows that its store was rolled back. */
+  rolledBack(evidence: string): never;
 }
 
 /** A batch that was signed and has no result yet. */
@@ -137,7 +123,7 @@ export class Client {
    */
   #lostThrough: number | null = 0;
 
-  /** @throws {@link ClientError}, or an encoding error if the log is not a client's log */
+  /** @throws `REPLICA_ROLLED_BACK`, or an encoding error if the log is not a client's log */
   constructor(
     private options: ClientOptions,
     private readonly effects: ClientEffects,
@@ -162,8 +148,7 @@ export class Client {
   }
 
   #replay(entry: Entry, sent: Map<number, SignedBatch>): void {
-    if (entry.type === 'displaced') sent.delete(entry.number);
-    else if (entry.type === 'used') this.#highest = Math.max(this.#highest, entry.number);
+    if (entry.type === 'used') this.#highest = Math.max(this.#highest, entry.number);
     else if (entry.type === 'sent') {
       sent.set(entry.signed.batch.number, entry.signed);
       this.#highest = Math.max(this.#highest, entry.signed.batch.number);
@@ -344,7 +329,7 @@ export class Client {
 
   /**
    * Looks up all open batches, because a state from the store or from other replicas may include any of them.
-   * @throws {@link ClientError}
+   * @throws `REPLICA_ROLLED_BACK`
    */
   onStateReplaced(): void {
     const { records, bank } = this.options;
@@ -358,7 +343,7 @@ export class Client {
 
   /**
    * Handles the result of one of this bank's batches.
-   * @throws {@link ClientError}
+   * @throws `REPLICA_ROLLED_BACK`
    */
   onResult({ number, digest, outcomes }: BatchResult): void {
     if (number > this.#highest) this.#onUnloggedBatch(number);
@@ -367,27 +352,31 @@ export class Client {
     const isOurs = digest !== null && equalBytes(digest, batch.digest);
     if (isOurs || digest === null)
       for (const part of batch.parts) this.#finish(part, outcomes?.slice(part.from, part.to) ?? null);
-    else if (batch.signed.batch.operations.length === 0)
-      for (const part of batch.parts) this.#finish(part, null, batch.withdrawn);
-    else {
-      this.#onUnloggedBatch(number);
-      this.#persist({ type: 'displaced', number });
-      this.#batcher.requeue(batch);
-    }
+    else this.#onDisplaced(batch);
     this.#close(number);
     if (isOurs && this.isRecovering) this.#recover();
     if (isOurs) this.effects.executed();
   }
 
+  /** Handles an open batch that can never be executed, because another was executed under its number. */
+  #onDisplaced(batch: OpenBatch): void {
+    const { number, incarnation, operations } = batch.signed.batch;
+    const isInherited = incarnation !== this.options.incarnation;
+    const mayHaveReplaced = batch.withdrawn !== undefined || (isInherited && operations.length === 0);
+    if (!mayHaveReplaced) this.#onUnloggedBatch(number);
+    // An earlier run may have signed an inherited batch again already, so doing that could execute it twice.
+    if (isInherited || mayHaveReplaced)
+      for (const part of batch.parts) this.#finish(part, null, batch.withdrawn);
+    else if (batch.parts.length > 0) this.#batcher.requeue(batch);
+  }
+
   /** Handles an executed batch of this bank that is not in the log. Only a known loss can explain it. */
   #onUnloggedBatch(number: number): void {
-    const highest = this.#highest;
     if (this.#lostThrough !== null && number > this.#lostThrough)
-      throw new ConcordatError<ClientError>(
-        { code: 'REPLICA_LOG_INCOMPLETE', number, highest },
-        `batch ${number} was executed under this bank's signature, but is not in its log, which ends at batch ${highest}: the store was restored from a backup or replaced, or a second replica runs with the same keys. Make sure that only one runs, and restart it with log: 'lost'`,
+      this.effects.rolledBack(
+        `batch ${number} was executed under this bank's signature, but is not in its log`,
       );
-    if (number <= highest) return;
+    if (number <= this.#highest) return;
     this.#highest = number;
     // The empty batch has been overtaken, and the replicas may no longer admit its number.
     if (this.#lostThrough === null) for (const open of [...this.#open.keys()]) this.#close(open);
@@ -408,7 +397,7 @@ export class Client {
   /**
    * Answers the calls that wait for one submission. Under a key the first execution counts, which may have been
    * in another batch.
-   * @param own the outcomes in this batch, or null if it was withdrawn or its result has expired
+   * @param own the outcomes in this batch, or null if it was not executed or its result has expired
    */
   #finish(part: BatchPart, own: readonly OperationOutcome[] | null, refusal?: string): void {
     const { key, tickets, reference } = part;

@@ -174,7 +174,7 @@ export class HostedReplica {
 
   /**
    * Restores a replica from its store.
-   * @throws `EngineError`, `StoreError`, `ClientError` or `ReplicaLogError`
+   * @throws `EngineError`, `StoreError` or `ReplicaLogError`
    */
   constructor(private options: HostedReplicaOptions) {
     const { store, index, authenticator, random } = options;
@@ -262,6 +262,9 @@ export class HostedReplica {
             type: 'replica',
             event: { type: 'refused-submission', code: detail.reason },
           });
+      },
+      rolledBack: (evidence) => {
+        throw rolledBack(evidence);
       },
       executed: () => {
         this.#hasNonce = true;

@@ -74,9 +74,7 @@ export class StoreOperator {
       this.#restart(this.#backup, loss.declared ? 'lost' : undefined, loss.downMs);
     });
     node.onFailure = (failure) => {
-      const asksForLost = (['REPLICA_ROLLED_BACK', 'REPLICA_LOG_INCOMPLETE'] as const).some((code) =>
-        isConcordatError(failure, code),
-      );
+      const asksForLost = isConcordatError(failure, 'REPLICA_ROLLED_BACK');
       if (!asksForLost || !this.hasStruck || loss.declared || this.wasNoticed) return false;
       this.wasNoticed = true;
       world.after(1, () => this.#restart(node.backUp(), 'lost', 1000));

@@ -30,7 +30,7 @@ export const submissions = [
       fault: 'deletes a key before its retention is over',
       file: 'operations/bank-records.ts',
       find: 'operations - oldest.operations < this.keyRetention',
-      replace: 'operations < this.keyRetention + 1',
+      replace: 'false',
       attack: 'a key is kept for',
     },
     {
@@ -127,8 +127,8 @@ export const submissions = [
       name: 'displaced-batch-kept',
       fault: 'signs a displaced batch again after each restart',
       file: 'client/client.ts',
-      find: "this.#persist({ type: 'displaced', number });",
-      replace: '',
+      find: 'if (isInherited || mayHaveReplaced)',
+      replace: 'if (mayHaveReplaced)',
       attack: 'a batch from before the loss',
     },
     {
@@ -203,6 +203,7 @@ export const submissions = [
       file: 'client/client.ts',
       find: "{ type: 'used', number: this.#highest },",
       replace: '',
+      alarm: /^error: .* is not in its log/,
       attack: 'compaction keeps',
     },
   ]),

@@ -110,7 +110,7 @@ export const SUBMISSION_RULES: Record<string, () => void> = {
     equal(count(cluster, 'y'), 1);
   },
   'a key is kept for its retention, and then makes room'() {
-    const executor = executorOn({ keyRetention: 6 });
+    const executor = executorOn({ keyRetention: 5 });
     const known = (): number[] =>
       range(1, 20).filter((number) => executor.records.keyRecord(0, `k${number}`));
     for (const number of range(1, 20)) {
@@ -282,7 +282,7 @@ export const SUBMISSION_RULES: Record<string, () => void> = {
       // The replica misses everything, so that no engine can tell that it was rolled back.
       const backup = cluster.disks[bank]!.copy();
       cluster.submit(bank, add('x'));
-      cluster.isolated.add(bank);
+      cluster.run(0).isolated.add(bank);
       for (let i = 0; i < 5; i++) cluster.run(100).submit((bank + 1) % 4, add('y'));
       cluster.run(100).isolated.clear();
       cluster.open(bank, backup).run(10_000);
@@ -310,7 +310,7 @@ export const SUBMISSION_RULES: Record<string, () => void> = {
     const deliverOld = (number: number): void =>
       cluster.forward(leader, signed([tally('old')], { bank, number }));
     deliverOld(batchesOf(cluster, bank) + 1);
-    const [call] = cluster.submit(bank, add('new'));
+    const [call] = cluster.submit(bank, add('new'), add('keyed', 'k'));
     cluster.run(5000);
     deliverOld(batchesOf(cluster, bank) + 5);
     cluster.run(100).close(bank).open(bank).run(10_000);
