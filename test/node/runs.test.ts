@@ -5,6 +5,7 @@ import { RunFiles } from '../../src/node/storage/run-files.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../src/protocol/seal/seal.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
+import { sealJson } from '../../src/report/text/seal.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, DELTA, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
@@ -67,7 +68,12 @@ describe('a node that is moved to a later run', () => {
 
     const { manifest, suite } = fixture;
     const document = sealDocument(manifest, cluster.output(0, 'sealed')[0]!.seal);
-    expect(checkSeal(manifest, readSeal(document, manifest), suite).run).toBe(7);
+    const verified = checkSeal(manifest, readSeal(document, manifest), suite);
+    expect([document, verified, sealJson(manifest, verified)]).toMatchObject([
+      { run: 7 },
+      { run: 7 },
+      { run: 7 },
+    ]);
     expect(() => readSeal({ ...document, run: 8 }, manifest)).toThrow(/"run"/);
     await cluster.close();
     expect(ALL.flatMap(runFiles)).toEqual([]);

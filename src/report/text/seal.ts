@@ -70,6 +70,12 @@ const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
     .map((name) => `${grouped(totals[name])} ${name}`)
     .join(', ');
 
+/** Formats a run with the time that it stands for, unless it is too large to be one. */
+function runInWords(run: number): string {
+  const time = new Date(run).toJSON();
+  return time ? `${run} (as a time: ${time})` : `${run}`;
+}
+
 /** Returns the JSON of a verified seal. */
 export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
   return {
@@ -80,6 +86,7 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
     consortiumId: toHex(manifest.consortiumId),
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     epoch: seal.epoch,
+    ...(seal.run && { run: seal.run }),
     value: toHex(seal.value),
     resultRoot: toHex(seal.resultRoot),
     parent: toHex(seal.parent),
@@ -116,6 +123,7 @@ export function sealLines(
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
     ['Profile', manifest.profile],
     ['Epoch', grouped(seal.epoch)],
+    ['Run', seal.run ? runInWords(seal.run) : undefined],
     ['Result', toHex(seal.resultRoot)],
     ['Keys', keysInWords(seal)],
     ['Inputs', listedNames(seal.inputs)],
