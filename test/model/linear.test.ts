@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { explorePruning } from './linear/pruning.js';
+import { exploreRejoining } from './linear/rejoining.js';
 import { exploreWishes } from './linear/wishes.js';
 
 describe('wishes for views', () => {
@@ -23,5 +24,15 @@ describe('pruning the log of a height at a timeout', () => {
 
   it.each(['locked', 'signed'])('would change an answer if it dropped the %s records', (lost) => {
     expect(explorePruning(2, (kept) => kept.filter(({ type }) => type !== lost)).same).toBe(false);
+  });
+});
+
+describe('a replica that lost its log', () => {
+  it('votes again one height after its nonce is reported, and never where it may have voted before', () => {
+    expect(exploreRejoining(4)).toEqual({ runs: 160, broken: null });
+  });
+
+  it('would vote twice if its nonce could be older than the loss', () => {
+    expect(exploreRejoining(4, false).broken).toBe('twice');
   });
 });
