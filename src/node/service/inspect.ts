@@ -75,6 +75,8 @@ export async function inspectNode(
       : first;
   if (transport) await checked.check('transport', () => loadTransport(transport));
   if (consortium) checkBanks(checked, consortium);
+  if (checked.valid.data && consortium?.manifest.hasTable === false)
+    checked.report('data', 'has no effect, because the consortium has no table');
   if (consortium) await checked.check('manifest', () => checkedScheme(consortium.manifest.banks));
   const keyring =
     bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal) : null;

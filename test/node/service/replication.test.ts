@@ -2,15 +2,17 @@ import { chmodSync, rmSync, truncateSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import { MAX_BODY_BYTES } from '../../../src/node/operator/replication-api.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
 import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
 import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
-import { BANKS, MANIFEST, until, World } from './world.js';
+import { BANKS, founded, KEYS, MANIFEST, until, World } from './world.js';
 
 const TOKEN = 'b2'.repeat(32);
 const LOG = { replication: { machine: '../machine.mjs' } };
@@ -248,6 +250,18 @@ describe('a node with replication', () => {
     await world.halt();
     await world.start(['d']);
     expect(verifyDecision(MANIFEST, (await apis.d!.request(path)).body).outcome).toBe('approved');
+  });
+
+  it('without a table refuses data, serves its page, and says that only the log can change the manifest', async () => {
+    await world.configure({ replication: {} });
+    const manifest = manifestDocument(founded(KEYS, NO_TABLE));
+    world.write('a/manifest.json', manifest);
+    expect(await problems()).toEqual(only(/^data: .*no table/));
+    world.alter('a/node.json', { data: undefined });
+    await world.start(['a'], { log: 'new' });
+    expect((await world.apis.a!.request('/view')).status).toBe(200);
+    world.write('a/successors/1.manifest.json', manifest);
+    await until(() => world.lines.some(({ reason }) => /set replication.machine/.test(String(reason))));
   });
 
   it.each(['--log lost', 'a missing file'])('does not vote blindly after %s', async (cause) => {
