@@ -1,5 +1,5 @@
 // A state machine of accounts that cannot be overdrawn. Any member may draw on any account here. To restrict
-// that, use the third argument of `execute`, which identifies the submitting bank.
+// that, use the third argument of `execute`, which is the submitting bank's name.
 import { failOperation } from 'concordat/replication';
 
 const read = (bytes) => JSON.parse(new TextDecoder().decode(bytes));

@@ -124,7 +124,7 @@ export class NodeReplication implements ReplicationAccess {
     } catch (error) {
       await replication.close();
       const { directory } = options.dependencies.config;
-      if (/^(SQLITE_(NOTADB|CORRUPT)|STORE_CORRUPT)/.test(systemCode(error)))
+      if (isConcordatError(error, 'STORE_CORRUPT'))
         inputError(replicaFile(directory), `it is damaged: ${REPLACE_STORE}`, {}, { cause: error });
       throw diskError(error, directory) ?? error;
     }

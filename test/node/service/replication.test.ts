@@ -296,7 +296,7 @@ describe('a node with replication', () => {
     truncateSync(world.at('a/state/replica.sqlite'), 5000);
     const { setup } = await inspectNode(world.at('a/node.json'), {});
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));
-    await expect(service.run()).rejects.toThrow(/replica.sqlite: it is damaged: move .* --log lost/);
+    await expect(service.run()).rejects.toThrow(/replica.sqlite is truncated or damaged: move .* --log lost/);
   });
 
   it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
