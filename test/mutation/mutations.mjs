@@ -14,6 +14,7 @@ import { evidence } from './mutations/evidence.mjs';
 import { finalization } from './mutations/finalization.mjs';
 import { inclusion } from './mutations/inclusion.mjs';
 import { linear } from './mutations/linear.mjs';
+import { logReconfiguration } from './mutations/log-reconfiguration.mjs';
 import { oprfClient } from './mutations/oprf-client.mjs';
 import { oprfEpoch } from './mutations/oprf-epoch.mjs';
 import { oprfNode } from './mutations/oprf-node.mjs';
@@ -67,4 +68,5 @@ export const mutations = [
   ...replication,
   ...admission,
   ...submissions,
+  ...logReconfiguration,
 ];

@@ -4,6 +4,7 @@ import type { Attacks } from '../attack.js';
 import { ADMISSION_RULES } from './admission.js';
 import { ALLOWANCE_RULES } from './allowances.js';
 import { MONITORING_RULES } from './monitoring.js';
+import { RECONFIGURATION_RULES } from './reconfiguration.js';
 import { SUBMISSION_RULES } from './submissions.js';
 import { TRANSFER_RULES } from './transfer.js';
 
@@ -12,6 +13,7 @@ export const LOG_RULES = {
   admission: ADMISSION_RULES,
   'state transfer': TRANSFER_RULES,
   submissions: SUBMISSION_RULES,
+  reconfiguration: RECONFIGURATION_RULES,
   monitoring: MONITORING_RULES,
   'the allowances of the engines': ALLOWANCE_RULES,
 };
