@@ -72,7 +72,8 @@ export class EpochGate {
   /** Whether the bank has read a changed export since a quorum began to prepare the run. */
   private hasReread = false;
   private backoff = 1;
-  private isOverdue = false;
+  /** The latest run that has timed out, and whether the backoff has yet to be doubled for it. */
+  private overdue = { run: 0, isPending: false };
   private reading: { readonly run: number; readonly since: Instant } | null = null;
   /** The earliest time for reading again after a failure, or null if the last read succeeded. */
   private rereadAt: number | null = null;
@@ -163,13 +164,15 @@ export class EpochGate {
       if (!isOverdue) return !this.isWithdrawn && !isTooOld(begun, now);
     } else {
       const isPreparing = (status: BarrierStatus): boolean =>
-        isReadyFor(run)(status) || (status.wish >= run && ['waiting', 'evaluating'].includes(status.stage));
+        status.run === run && ['waiting', 'evaluating', 'ready', 'go'].includes(status.stage);
       const hasQuorum = run > 0 && board.support(epoch, isPreparing) >= options.thresholds.quorum;
       this.preparedSince = hasQuorum ? (this.preparedSince ?? now) : null;
       if (!this.preparedSince) return false;
       isOverdue = timeSince(this.preparedSince, now) > this.backoff * preparationTimeout(options);
     }
-    this.isOverdue ||= isOverdue;
+    // A Byzantine bank can make this one return to a run, so each run counts only once.
+    const current = Math.max(run, begun?.run ?? 0);
+    if (isOverdue && current > this.overdue.run) this.overdue = { run: current, isPending: true };
     return !isOverdue;
   }
 
@@ -226,11 +229,11 @@ export class EpochGate {
     // A bank that is late for a sealed epoch still begins it, in order to get the rows.
     if (board.epoch > epoch) run = begun?.run ?? Math.max(board.served(epoch + 1), 1);
     if (run === this.run) return;
-    if (this.isOverdue) this.backoff = Math.min(2 * this.backoff, MAX_BACKOFF);
+    if (this.overdue.isPending) this.backoff = Math.min(2 * this.backoff, MAX_BACKOFF);
     this.run = run;
     this.stage = 'waiting';
     this.selectedAt = now;
-    this.isOverdue = false;
+    this.overdue.isPending = false;
     this.hasReread = false;
     this.preparedSince &&= now;
     this.timeout = null;

@@ -71,8 +71,7 @@ export class StartBarrier {
 
   /** The status that this bank announces. */
   get status(): BarrierStatus {
-    const { epoch, wish, stage } = this.gate;
-    const run = stage === 'ready' || stage === 'go' || stage === 'withdrawn' ? this.gate.run : 0;
+    const { epoch, wish, stage, run } = this.gate;
     return { epoch, wish, stage, run, served: this.served, consent: this.handshake?.consent ?? null };
   }
 

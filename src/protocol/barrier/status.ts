@@ -55,7 +55,7 @@ export interface BarrierStatus {
   /** The latest run that the bank asks for in this epoch, or 0 for none. */
   readonly wish: number;
   readonly stage: BarrierStage;
-  /** The run to which the stages `withdrawn`, `ready` and `go` refer. It is 0 in the other stages. */
+  /** The run that the bank has selected, and to which its stage refers, or 0 for none. */
   readonly run: number;
   /** The run in which the previous epoch was sealed, or 0 if the bank does not know it. */
   readonly served: number;
@@ -125,11 +125,18 @@ export class StatusBoard {
     return past.length + this.banksWith(epoch, holds).length;
   }
 
-  /** Returns the runs that f + 1 banks ask for, latest first. An honest bank asks for each of them. */
+  /**
+   * Returns the runs that f + 1 banks ask for or have selected, latest first. An honest bank has asked for each
+   * of them.
+   */
   namedRuns(epoch: number): number[] {
-    const wishes = this.banksWith(epoch, ({ wish }) => wish > 0).map((bank) => this.statuses.get(bank)!.wish);
-    return [...new Set(wishes)]
-      .filter((run) => wishes.filter((wish) => wish === run).length > this.thresholds.faults)
+    const counts = new Map<number, number>();
+    for (const bank of this.banksWith(epoch, () => true)) {
+      const { wish, run } = this.statuses.get(bank)!;
+      for (const named of new Set([wish, run])) counts.set(named, (counts.get(named) ?? 0) + 1);
+    }
+    return [...counts]
+      .flatMap(([run, count]) => (run > 0 && count > this.thresholds.faults ? [run] : []))
       .sort((a, b) => b - a);
   }
 

@@ -25,9 +25,9 @@ export const MIN_COVERAGE = {
   'an unreadable export': 0.15,
   'a withdrawal': 0.15,
   'a move to a later run': 0.15,
-  'a catch-up': 0.05,
+  'a catch-up': 0.15,
   'a reconfiguration': 0.15,
-  'a forwarded reconfiguration': 0.02,
+  'a forwarded reconfiguration': 0.03,
 };
 
 /** The interval at which the abstract epoch looks at the banks. */
