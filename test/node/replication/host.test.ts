@@ -133,6 +133,37 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
   });
 });
 
+it('a host tells each caller at its close whether the operations may run, and finds them after a restart', async () => {
+  const setup = replicaSetup('raft', { manifest, suite, index: 0, secrets: secrets[0]!, pace: 0.01 });
+  const options = { ...setup, replicas: 1, machine: PAYMENT_MACHINE, store: new MemoryStore() };
+  const open = (onOutput = () => {}) =>
+    ReplicaHost.open({ ...options, transport: localTransports(1)[0]!, onOutput });
+  const { kind, payload } = tally('x');
+  const submit = (host: ReplicaHost, idempotencyKey: string) =>
+    host.submit([{ kind, payload }], { idempotencyKey });
+
+  // The host closes right after the step that signs the first submission.
+  const onOutput = vi.fn();
+  const first = await open(onOutput);
+  const signedCall = submit(first, 'signed').catch((error) => error.detail);
+  expect(first.outcomeOf('signed')).toEqual({ status: 'pending' });
+  const unsignedCall = new Promise((resolve) => {
+    onOutput.mockImplementationOnce(() => {
+      resolve(submit(first, 'unsigned').catch((error) => error.detail));
+      void first.close();
+    });
+  });
+  expect(await signedCall).toEqual({ code: 'SUBMISSION_UNKNOWN', key: 'signed' });
+  expect(await unsignedCall).toEqual({ code: 'REPLICA_STOPPED' });
+
+  const second = await open();
+  const outcomes = await submit(second, 'signed');
+  expect(second.outcomeOf('signed')).toEqual({ status: 'executed', outcomes });
+  expect(second.outcomeOf('unsigned')).toEqual({ status: 'unknown' });
+  expect(second.state.get('tally/x')?.at(-1)).toBe(1);
+  await second.close();
+});
+
 it('a host whose store was altered stops, and says so in status, health and metrics', async () => {
   const store = new MemoryStore();
   const setup = replicaSetup('raft', { manifest, suite, index: 0, secrets: secrets[0]!, pace: 0.01 });

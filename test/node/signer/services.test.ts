@@ -35,6 +35,9 @@ describe('behind a signer', () => {
         await world.open(2, { services });
         const backup = ['replica', 'position'].map((log) => [log, stores[2]!.log(log).entries] as const);
         expect(await submit(2)).toMatchObject([{ type: 'done' }]);
+        const keyed = () => world.until(world.hosts[1]!.submit([tally('x')], { idempotencyKey: 'k' }));
+        const outcomes = await keyed();
+        expect(await world.hosts[1]!.outcomeOf('k')).toEqual({ status: 'executed', outcomes });
         expect(await world.hosts[1]!.metrics()).toContain('# TYPE');
         await world.until(world.hosts[1]!.checkpoint());
         expect(await world.hosts[1]!.scan('tally/', { limit: 5 })).toMatchObject([{ key: 'tally/x' }]);
