@@ -6,7 +6,12 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../crypto/encoding/encoding.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
-import { BATCH_WINDOW, batchId, type SignedBatch } from '../../replication/operations/operation.js';
+import {
+  BATCH_WINDOW,
+  type BatchIdentity,
+  batchId,
+  type SignedBatch,
+} from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { StateReader } from '../../replication/operations/state-machine.js';
 import type { BatchResult } from '../../replication/operations/task.js';
@@ -30,6 +35,11 @@ export class ReplicationChecker {
   /** The index of the last entry that any replica has committed. */
   get last(): number {
     return this.#order.length;
+  }
+
+  /** Returns the index of the entry in which a batch number was executed, if it was. */
+  entryOf(batch: BatchIdentity): number | undefined {
+    return this.#executedIn.get(batchId(batch));
   }
 
   /** Checks an entry that a replica has committed. */

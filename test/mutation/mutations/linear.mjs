@@ -158,7 +158,7 @@ export const linear = [
     ],
     campaign: 'replication',
     settings: { engine: 'linear', replicas: 4, adversaries: ['false-checkpoint'] },
-    alarm: /^(termination|error: .*different state)/,
+    alarm: /^(termination|error: .*differs from that of)/,
   },
   {
     name: 'linear-any-block-is-progress',

@@ -41,7 +41,9 @@ export class ManifestChecker extends ReplicationChecker {
     this.log.committed(this.#node(replica), index, batches.length > 0 ? encodeEntry(renamed) : payload);
     if (this.#consentsIn.has(index)) return;
     this.#consentsIn.set(index, consents);
-    for (const signed of batches.filter((_, i) => consents[i]))
+    // A Byzantine bank may sign a consent under a number that it has used, and then the consent does not count.
+    const isExecuted = (i: number): boolean => this.log.entryOf(renamed[i]!.batch) === index;
+    for (const signed of batches.filter((_, i) => consents[i] && isExecuted(i)))
       if (this.#count(signed)) this.closedAt = index;
   }
 
