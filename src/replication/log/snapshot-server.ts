@@ -1,3 +1,5 @@
+import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
 import { Allowances } from '../engine/allowances.js';
 import type { LogEffects, LogMessage } from './messages.js';
 
@@ -15,7 +17,7 @@ const MAX_REMEMBERED = 1 << 16;
 /** A peer that downloads a checkpoint. */
 interface Reader {
   readonly index: number;
-  /** The first position of each request that was served. An honest reader does not repeat one. */
+  /** A short digest of the first position of each request that was served. An honest reader does not repeat one. */
   readonly served: Set<string>;
   ticksLeft: number;
 }
@@ -97,9 +99,9 @@ export class SnapshotServer {
   /** Renews a reader's pin if the request that was served is new. */
   #renewPin(peer: number, { index, positions }: SnapshotRequest): void {
     const reader = this.#readers.get(peer)!;
-    if (reader.index !== index || reader.served.has(positions[0]!) || reader.served.size >= MAX_REMEMBERED)
-      return;
-    reader.served.add(positions[0]!);
+    const digest = toHex(hash('replication', utf8(positions[0]!)).subarray(0, 8));
+    if (reader.index !== index || reader.served.has(digest) || reader.served.size >= MAX_REMEMBERED) return;
+    reader.served.add(digest);
     reader.ticksLeft = PIN_TICKS;
   }
 }

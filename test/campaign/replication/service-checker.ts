@@ -64,8 +64,8 @@ export class ServiceChecker extends EngineChecker {
     private readonly run: ObservedRun,
   ) {
     super(scenario, engine, keys, run.violations);
-    // Raft's elections are random, and it tolerates no Byzantine replica.
-    this.#isCalm = isCalm(scenario) && engine.maxByzantine(4) > 0;
+    // Raft has no leader in view 0, and the outcome of its elections is random.
+    this.#isCalm = isCalm(scenario) && !engine.firstView;
     this.#firstHonestView = submittingBanks(scenario)[0]!;
   }
 

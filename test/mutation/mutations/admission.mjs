@@ -573,7 +573,7 @@ export const admission = [
       name: 'pin-renewed-by-repeats',
       fault: 'renews a pin for a repeated request',
       file: 'log/snapshot-server.ts',
-      find: 'reader.served.has(positions[0]!) ||',
+      find: 'reader.served.has(digest) ||',
       replace: '',
       attack: 'a pin is not renewed',
     },
@@ -1008,7 +1008,7 @@ export const admission = [
     edits: [
       {
         file: 'replication/log/snapshot-server.ts',
-        find: 'reader.served.has(positions[0]!) ||',
+        find: 'reader.served.has(digest) ||',
         replace: '',
       },
     ],
