@@ -166,9 +166,11 @@ export class EpochGate {
       const isPreparing = (status: BarrierStatus): boolean =>
         status.run === run && ['waiting', 'evaluating', 'ready', 'go'].includes(status.stage);
       const hasQuorum = run > 0 && board.support(epoch, isPreparing) >= options.thresholds.quorum;
-      this.preparedSince = hasQuorum ? (this.preparedSince ?? now) : null;
-      if (!this.preparedSince) return false;
-      isOverdue = timeSince(this.preparedSince, now) > this.backoff * preparationTimeout(options);
+      const since = this.preparedSince;
+      this.preparedSince = hasQuorum ? (since ?? now) : null;
+      // The hold starts with the next tick, so that a bank that was suspended first notices the time.
+      if (!hasQuorum || !since) return false;
+      isOverdue = timeSince(since, now) > this.backoff * preparationTimeout(options);
     }
     // A Byzantine bank can make this one return to a run, so each run counts only once.
     const current = Math.max(run, begun?.run ?? 0);

@@ -26,7 +26,8 @@ export class ReconfigurationHandshake {
   private readonly signatures = new Map<number, Uint8Array>();
   /** The last invalid signature of each bank, so that it is verified only once. */
   private readonly invalid = new Map<number, Uint8Array>();
-  private retryAt = 0;
+  private signAt = 0;
+  private assembleAt = 0;
   private leaveAt = Number.POSITIVE_INFINITY;
 
   /** @param signature this bank's signature, if it signed before a restart */
@@ -47,13 +48,13 @@ export class ReconfigurationHandshake {
 
   /** Whether the consent is final. A signature may be part of a reconfiguration that another bank holds. */
   get isFinal(): boolean {
-    return this.isSigning || this.signature !== null;
+    return this.isSigning || this.signature !== null || this.isDone;
   }
 
   onSigned(signature: Uint8Array | null, now: number): void {
     this.isSigning = false;
     this.signature ??= signature;
-    this.retryAt = signature ? 0 : now + RETRY_MS;
+    if (!signature) this.signAt = now + RETRY_MS;
   }
 
   onAssembled(): void {
@@ -74,21 +75,20 @@ export class ReconfigurationHandshake {
     const { size, quorum } = options.thresholds;
     const consents = this.#matchingConsents(board);
     for (const [bank, { signature }] of consents) if (signature) this.#collect(bank, signature);
+    // A bank also signs once it has the signatures of a quorum, because others may lack a Byzantine bank's.
+    const consenting = board.present.filter((bank) => consents.has(bank));
+    const isSupported = consenting.length >= quorum || this.signatures.size >= quorum;
+    if (isSupported && !this.isSigning && !this.signature && now >= this.signAt) {
+      this.isSigning = true;
+      outbox.output({ type: 'sign', epoch, successor });
+    }
     if (this.isDone) {
       // A bank that can forward the reconfiguration to absent banks later need not wait for them.
       const awaited = options.canForward ? board.present : Array.from({ length: size }, (_, bank) => bank);
       const isKnown = awaited.every((bank) => consents.get(bank)?.done);
       this.leaveAt = Math.min(this.leaveAt, now + (isKnown ? options.delta : options.lingerMs));
-      return;
-    }
-    if (now < this.retryAt) return;
-    const consenting = board.present.filter((bank) => consents.has(bank));
-    if (!this.isFinal && consenting.length >= quorum) {
-      this.isSigning = true;
-      outbox.output({ type: 'sign', epoch, successor });
-    }
-    if (this.signatures.size >= quorum) {
-      this.retryAt = now + RETRY_MS;
+    } else if (this.signatures.size >= quorum && now >= this.assembleAt) {
+      this.assembleAt = now + RETRY_MS;
       const signatures = [...this.signatures].map(([bank, signature]) => ({ bank, signature }));
       outbox.output({ type: 'assemble', epoch, successor, signatures });
     }

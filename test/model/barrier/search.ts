@@ -1,0 +1,321 @@
+/**
+ * Explores every state that three real start barriers and one Byzantine bank can reach in one epoch.
+ *
+ * The network is not part of the state. At every tick a bank sees, of each honest peer, nothing, its current
+ * status, or any promise (`go`, or a consent) that the peer has ever made. Of the Byzantine bank it sees any of
+ * {@link lies}. The honest banks are alike, so states that differ by a rotation of them are explored once.
+ */
+
+import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
+import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
+import { DAY, EPOCH, NOON, statusOf } from '../../protocol/barrier/driver.js';
+import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
+
+export interface BarrierBounds {
+  /** The day on which each bank's clock starts. The schedule is daily, and its first time is on day 0. */
+  readonly days: readonly [number, number, number];
+  /** The number of times that a bank's clock jumps to the next scheduled time, up to that of day 1. */
+  readonly jumps: number;
+  /** The number of successors between which operators may change their minds. */
+  readonly successors: number;
+  /** The number of changes to the operators' folders. */
+  readonly placements: number;
+  readonly crashes: number;
+}
+
+/** A bank with its past. */
+interface Bank {
+  readonly id: number;
+  readonly state: BankState;
+  /** The statuses with a promise that it has announced, by their text. */
+  readonly promises: ReadonlyMap<string, BarrierStatus>;
+  /** Facts such as "go/run", "ready/run", "consent/successor", "signed/successor" and "stored/successor". */
+  readonly facts: ReadonlySet<string>;
+  /** The last run that it began, with the day on which it read those records. */
+  readonly begun: BankState['stored'];
+}
+
+interface World {
+  readonly banks: readonly Bank[];
+  readonly jumps: number;
+  readonly placements: number;
+  readonly crashes: number;
+}
+
+/** The day on which liveness is checked. No clock has reached it before. */
+const LAST_DAY = 2;
+
+/** In the explorer every bank is bank 0 to itself, so a signature does not depend on its signer. */
+const verify: BarrierOptions['verify'] = (_, epoch, successor, signature) =>
+  signature.join() === signatureOf(0, epoch, successor).join();
+
+const textOf = (status: BarrierStatus | null): string => {
+  if (!status) return '';
+  const { epoch, wish, stage, run, consent } = status;
+  return [epoch, wish, stage, run, consent?.successor[0], consent?.signature?.[1], consent?.done].join();
+};
+
+/** Returns the statuses that a Byzantine bank tries on a bank that sees these. */
+function lies(seen: readonly (BarrierStatus | null)[], successors: number): (BarrierStatus | null)[] {
+  const named = seen.flatMap((status) => (status ? [status.wish, status.run] : []));
+  const runs = new Set([...named.filter((run) => run > 0), NOON + 7]);
+  const consents = Array.from({ length: successors }, (_, i) => successorId(i + 1)).flatMap((successor) =>
+    [null, EPOCH, EPOCH + 1].map((signedFor) => ({
+      successor,
+      signature: signedFor ? signatureOf(0, signedFor, successor) : null,
+      done: false,
+    })),
+  );
+  return [
+    null,
+    statusOf({ epoch: EPOCH + 1, served: NOON }),
+    ...[...runs].flatMap((run) =>
+      (['ready', 'go', 'withdrawn'] as const).map((stage) => statusOf({ run, stage })),
+    ),
+    ...consents.map((consent) => statusOf({ consent })),
+  ];
+}
+
+class Search {
+  readonly machine: BankMachine;
+  readonly #banks = new Map<string, Bank>();
+  readonly #heard = new Map<string, readonly Transition[]>();
+  readonly #transitions = new Map<string, Transition>();
+  readonly #steps = new Map<string, readonly Transition[]>();
+  readonly #followers = new Map<Transition, Map<Bank, Bank>>();
+  readonly #live = new Set<string>();
+
+  constructor(
+    private readonly bounds: BarrierBounds,
+    options: Partial<BarrierOptions>,
+  ) {
+    this.machine = new BankMachine({ verify, ...options });
+  }
+
+  get initial(): World {
+    const banks = this.bounds.days.map((day) => {
+      const state = this.#apply(this.machine.initial, { type: 'day', day }).next;
+      return this.#intern({ state, promises: new Map(), facts: new Set(), begun: null });
+    });
+    return { banks, jumps: 0, placements: 0, crashes: 0 };
+  }
+
+  /** Calls `visit` with each successor of a world. Returns the first violation of a step, or null. */
+  expand(world: World, visit: (next: World) => void): string | null {
+    const { jumps, successors, placements, crashes } = this.bounds;
+    for (const turn of [0, 1, 2]) {
+      const [bank, ...peers] = [0, 1, 2].map((i) => world.banks[(turn + i) % 3]!) as [Bank, Bank, Bank];
+      const { state } = bank;
+      const ticks = this.#ticks(bank, peers);
+      const moves: [Transition, Partial<World>][] = ticks.map((each) => [each, {}]);
+      if (world.jumps < jumps && state.day + 1 < LAST_DAY)
+        moves.push([this.#apply(state, { type: 'day', day: state.day + 1 }), { jumps: world.jumps + 1 }]);
+      if (world.crashes < crashes)
+        moves.push([this.#apply(state, { type: 'crash' }), { crashes: world.crashes + 1 }]);
+      for (let successor = 0; successor <= successors && world.placements < placements; successor++)
+        if (successor !== state.placed)
+          moves.push([
+            this.#apply(state, { type: 'place', successor }),
+            { placements: world.placements + 1 },
+          ]);
+      for (const [transition, used] of moves) {
+        const banks = [this.#after(bank, transition), ...peers];
+        for (const output of transition.outputs) {
+          const violation = violationOf(output, bank, banks);
+          if (violation) return violation;
+        }
+        const isTick = ticks.includes(transition);
+        const { offered, day } = transition.next;
+        if (isTick && offered > 0 && banks[0]!.begun!.day < day)
+          return 'freshness: old records stay on offer';
+        visit({ ...world, ...used, banks });
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Checks that the honest banks get on by themselves once the network is timely and the next scheduled time has
+   * come. If none has said `go` or signed another successor, operators who all place the first one get it. If none
+   * has signed, operators who all remove theirs get an epoch with that day's records.
+   */
+  livenessViolation({ banks }: World): string | null {
+    const has = (prefix: string) =>
+      banks.some(({ facts }) => [...facts].some((fact) => fact.startsWith(prefix)));
+    const states = banks.map(({ state }) => state);
+    const run = NOON + LAST_DAY * DAY;
+    const isFresh = ({ offered, stored }: BankState) => offered === run && stored?.day === LAST_DAY;
+    if (!has('signed/') && !this.#settles(states, 0, isFresh))
+      return 'termination: the banks begin no common run';
+    const isOpen = this.bounds.successors > 0 && !has('go/') && !has('signed/2');
+    if (isOpen && !this.#settles(states, 1, ({ status }) => status.consent?.done === true))
+      return 'termination: a unanimous reconfiguration is not completed';
+    return null;
+  }
+
+  #settles(start: readonly BankState[], successor: number, isDone: (state: BankState) => boolean): boolean {
+    const key = `${successor}/${start.map(({ id }) => id)}`;
+    if (this.#live.has(key)) return true;
+    let states = start
+      .map((state) => this.#apply(state, { type: 'place', successor }).next)
+      .map((state) => this.#apply(state, { type: 'day', day: LAST_DAY }).next);
+    for (let round = 0; round < 8 && !states.every(isDone); round++) {
+      const before = states;
+      states = before.map((state, i) => {
+        const statuses = [before[(i + 1) % 3]!.status, before[(i + 2) % 3]!.status, null];
+        return this.#apply(state, { type: 'hear', statuses }).next;
+      });
+    }
+    this.#live.add(key);
+    return states.every(isDone);
+  }
+
+  /** Returns the distinct results of a tick, over everything that the bank may see. */
+  #ticks({ state }: Bank, peers: readonly Bank[]): readonly Transition[] {
+    const key = `${state.id}/${peers[0]!.id}/${peers[1]!.id}`;
+    return memoized(this.#steps, key, () => {
+      const [ones, others] = peers.map(({ state: { status }, promises }) => [
+        null,
+        status,
+        ...promises.values(),
+      ]);
+      const results = ones!.flatMap((one) => others!.flatMap((other) => this.#hear(state, one, other)));
+      return [...new Set(results)];
+    });
+  }
+
+  #hear(state: BankState, one: BarrierStatus | null, other: BarrierStatus | null): readonly Transition[] {
+    // The barrier tells its peers apart only by their signatures.
+    const isSigned = one?.consent?.signature || other?.consent?.signature;
+    if (!isSigned && textOf(one) > textOf(other)) return this.#hear(state, other, one);
+    return memoized(this.#heard, `${state.id}/${textOf(one)}/${textOf(other)}`, () => {
+      const results = lies([state.status, one, other], this.bounds.successors).map((lie) => {
+        const transition = this.machine.apply(state, { type: 'hear', statuses: [one, other, lie] });
+        const outputs = transition.outputs.map((each) =>
+          JSON.stringify(each, (_, v) => (v instanceof Uint8Array ? [v[0], v[1]] : v)),
+        );
+        return memoized(this.#transitions, `${state.id}>${transition.next.id}/${outputs}`, () => transition);
+      });
+      return [...new Set(results)];
+    });
+  }
+
+  #apply(state: BankState, event: Event): Transition {
+    const text = event.type === 'hear' ? event.statuses.map(textOf).join('/') : Object.values(event).join();
+    return memoized(this.#transitions, `${state.id}/${text}`, () => this.machine.apply(state, event));
+  }
+
+  /** Returns a bank after a transition, with what it has announced and done added to its past. */
+  #after(bank: Bank, transition: Transition): Bank {
+    return memoized(
+      memoized(this.#followers, transition, () => new Map<Bank, Bank>()),
+      bank,
+      () => {
+        const { next: state, outputs } = transition;
+        const { status } = state;
+        const promises = new Map(bank.promises);
+        const facts = new Set(bank.facts);
+        if (status.stage === 'go')
+          promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run }));
+        if (status.consent) promises.set(`consent/${status.consent.successor[0]}`, status);
+        if (status.stage === 'ready' || status.stage === 'go') facts.add(`ready/${status.run}`);
+        for (const promise of promises.keys()) facts.add(promise);
+        for (const output of outputs) {
+          if (output.type === 'sign') facts.add(`signed/${output.successor[0]}`);
+          if (output.type === 'assemble') facts.add(`stored/${output.successor[0]}`);
+        }
+        const begun = outputs.some(({ type }) => type === 'begin') ? state.stored : bank.begun;
+        return this.#intern({ state, promises, facts, begun });
+      },
+    );
+  }
+
+  #intern(bank: Omit<Bank, 'id'>): Bank {
+    const { state, promises, facts, begun } = bank;
+    const key = [
+      state.id,
+      [...promises.values()].map(textOf).sort(),
+      [...facts].sort(),
+      begun?.run,
+      begun?.day,
+    ].join('|');
+    return memoized(this.#banks, key, () => ({ id: this.#banks.size, ...bank }));
+  }
+}
+
+function memoized<K, V>(cache: Map<K, V>, key: K, compute: () => V): V {
+  let value = cache.get(key);
+  if (value === undefined) {
+    value = compute();
+    cache.set(key, value);
+  }
+  return value;
+}
+
+/**
+ * Checks one output of a bank against the past of all honest banks.
+ * @param banks the banks after the step, the acting one first
+ */
+function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]): string | null {
+  const { state, facts } = banks[0]!;
+  const count = (fact: string): number => banks.filter((bank) => bank.facts.has(fact)).length;
+  const own = (prefix: string): number => [...facts].filter((fact) => fact.startsWith(prefix)).length;
+  switch (output.type) {
+    case 'read':
+      if (output.run % 1000 === 7)
+        return 'validity: a bank prepares a run that only the Byzantine bank named';
+      return banks.some((bank) => bank.state.day >= 0)
+        ? null
+        : 'validity: a run is prepared before any is due';
+    case 'store':
+      if (own('signed/') > 0) return 'exclusion: a bank that has signed a reconfiguration says go';
+      return count(`ready/${output.run}`) >= 2 ? null : 'haste: a bank says go before a quorum is ready';
+    case 'begin':
+      if (state.stored?.run !== output.run) return 'freshness: a run begins with the records of another';
+      if (state.stored.day !== state.day) return "freshness: a run begins with an earlier day's records";
+      if ((before.begun?.run ?? 0) > output.run) return 'commitment: a bank returns to an earlier run';
+      if (before.begun?.run === output.run && before.begun.day !== state.day)
+        return 'commitment: a bank changes its records in a run';
+      return count(`go/${output.run}`) >= 2 ? null : 'haste: a run begins before 2f + 1 banks say go';
+    case 'sign':
+      if (state.placed !== output.successor[0]) return "consent: a bank signs without its operator's consent";
+      if (own('signed/') > 1) return 'succession: a bank signs two successors';
+      if (own('go/') > 0) return 'exclusion: a bank that has said go signs a reconfiguration';
+      return count(`consent/${output.successor[0]}`) >= 2
+        ? null
+        : 'consent: a bank signs before a quorum consents';
+    case 'assemble': {
+      const { epoch, successor, signatures } = output;
+      const valid = signatures.filter(({ signature }) => verify(0, epoch, successor, signature));
+      if (valid.length < signatures.length || valid.length < 3) return 'signatures: no quorum has signed';
+      return count('stored/1') > 0 && count('stored/2') > 0 ? 'succession: there are two successors' : null;
+    }
+    default:
+      return null;
+  }
+}
+
+/**
+ * Explores all states within the bounds.
+ * @param options replaces options of the barrier, to see what a weaker one allows
+ * @returns the number of states of all banks and of one bank, and the first violation
+ */
+export function searchBarrier(bounds: BarrierBounds, options: Partial<BarrierOptions> = {}) {
+  const search = new Search(bounds, options);
+  const seen = new Set<string>();
+  const queue: World[] = [];
+  const visit = (world: World): void => {
+    const [a, b, c] = world.banks.map(({ id }) => id);
+    const rotation = [`${a},${b},${c}`, `${b},${c},${a}`, `${c},${a},${b}`].sort()[0];
+    const key = `${rotation}/${world.jumps}/${world.placements}/${world.crashes}`;
+    if (seen.has(key)) return;
+    seen.add(key);
+    queue.push(world);
+  };
+  visit(search.initial);
+  let violation: string | null = null;
+  for (let world = queue.pop(); world && !violation; world = queue.pop())
+    violation = search.expand(world, visit) ?? search.livenessViolation(world);
+  return { states: seen.size, bankStates: search.machine.size, violation };
+}

@@ -1,0 +1,139 @@
+/** Drives one real start barrier by hand. The tests and the explorer play its host and the other three banks. */
+
+import type {
+  BarrierInput,
+  BarrierOptions,
+  BarrierOutput,
+  BarrierTick,
+} from '../../../src/protocol/barrier/effects.js';
+import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
+import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { Schedule } from '../../../src/protocol/barrier/time.js';
+import { signatureOf, verifySignature } from '../../campaign/barrier/checker.js';
+
+export const DELTA = 1000;
+export const DAY = 86_400_000;
+/** The first scheduled time. The schedule is daily. */
+export const NOON = Date.UTC(2030, 0, 1, 12);
+/** The epoch in which the bank is. It is not the first of its manifest, so it may be reconfigured. */
+export const EPOCH = 1;
+
+/** Returns a status of {@link EPOCH}. The wish is the run unless it is given. */
+export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus => ({
+  epoch: EPOCH,
+  wish: changes.run ?? 0,
+  stage: 'waiting',
+  run: 0,
+  served: 0,
+  consent: null,
+  ...changes,
+});
+
+/** Bank 0 of four, with a host that answers every task at once. */
+export class Driver {
+  barrier!: StartBarrier;
+  /** The time on both clocks, as Unix time. */
+  time = NOON - DAY / 2;
+  /** The outputs since they were last taken. */
+  outputs: BarrierOutput[] = [];
+  /** The number of statuses that the bank has sent. */
+  sent = 0;
+  /** The age at which an export that is read now becomes too old, or null. */
+  maxAgeMs: number | null = null;
+  /** The time of the last read. */
+  readAt = 0;
+  /** The records on the disk. */
+  stored: { readonly epoch: number; readonly run: number; readonly readAt: number } | undefined;
+  /** The last entry on the disk. */
+  saved: Uint8Array | undefined;
+  #linked: number[] = [];
+
+  constructor(private readonly options: Partial<BarrierOptions> = {}) {
+    this.restart();
+  }
+
+  get status(): BarrierStatus {
+    return this.barrier.status;
+  }
+
+  restart(): this {
+    const nextNoon = (time: number) => NOON + DAY * (Math.floor((time - NOON) / DAY) + 1);
+    this.barrier = new StartBarrier({
+      thresholds: { size: 4, faults: 1, quorum: 3 },
+      self: 0,
+      firstEpoch: 0,
+      delta: DELTA,
+      provingTime: 0,
+      lingerMs: 20 * DELTA,
+      pollMs: 200,
+      follow: [],
+      schedule: new Schedule(nextNoon, NOON - DAY / 2),
+      served: 0,
+      canForward: true,
+      verify: verifySignature,
+      saved: this.saved,
+      stored: this.stored,
+      ...this.options,
+    });
+    return this.step({ type: 'sealed', next: EPOCH, run: 0 });
+  }
+
+  at(time: number): this {
+    this.time = time;
+    return this;
+  }
+
+  step(input: BarrierInput): this {
+    const { persist, send, output } = this.barrier.step(input, { elapsed: this.time, wall: this.time });
+    this.saved = persist.at(-1) ?? this.saved;
+    this.sent += send.length;
+    this.outputs.push(...output);
+    for (const each of output) this.#answer(each);
+    return this;
+  }
+
+  /** Delivers the statuses of banks 1 to 3, where null means that the link is down, and ticks. */
+  hear(statuses: readonly (BarrierStatus | null)[], facts: Partial<BarrierTick> = {}): this {
+    this.#linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
+    for (const from of this.#linked)
+      this.step({ type: 'message', from, bytes: encodeBarrierStatus(statuses[from - 1]!) });
+    return this.tick(facts);
+  }
+
+  /** Ticks until the host has nothing more to answer. An export is changed only until it is read again. */
+  tick(facts: Partial<BarrierTick> = {}): this {
+    const before = this.outputs.length;
+    this.step({
+      type: 'tick',
+      linked: this.#linked,
+      mayEnter: true,
+      isRequested: false,
+      isExportChanged: false,
+      evaluation: 'ready',
+      allowedWaitMs: 0,
+      ...facts,
+    });
+    const isAnswered = this.outputs.slice(before).some(({ type }) => type === 'read' || type === 'sign');
+    return isAnswered ? this.tick({ ...facts, isExportChanged: false }) : this;
+  }
+
+  /** Returns the outputs of one type. */
+  emitted<T extends BarrierOutput['type']>(type: T): Extract<BarrierOutput, { type: T }>[] {
+    return this.outputs.filter((each): each is Extract<BarrierOutput, { type: T }> => each.type === type);
+  }
+
+  #answer(output: BarrierOutput): void {
+    if (output.type === 'read') {
+      this.readAt = this.time;
+      this.step({ type: 'records', expiresAt: this.maxAgeMs && this.time + this.maxAgeMs });
+    } else if (output.type === 'store')
+      this.stored = { epoch: output.epoch, run: output.run, readAt: this.readAt };
+    else if (output.type === 'sign')
+      this.step({
+        type: 'signed',
+        epoch: output.epoch,
+        signature: signatureOf(0, output.epoch, output.successor),
+      });
+    else if (output.type === 'assemble') this.step({ type: 'assembled', epoch: output.epoch });
+  }
+}

@@ -1,0 +1,64 @@
+import { describe, expect, it } from 'vitest';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { requestedRun, scheduledTimeOf } from '../../../src/protocol/barrier/time.js';
+import { runBarrier } from '../../campaign/barrier/run.js';
+import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
+import { barrierAttacks } from '../../mutation/attacks/barrier.js';
+import { IS_LONG } from '../../sweep.js';
+import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
+
+describe('the start barrier and the reconfiguration handshake', () => {
+  it.each(Object.entries(barrierAttacks()))('keep their guarantees: %s', (_, attack) => {
+    expect(attack()).toEqual([]);
+  });
+
+  it('keep them under the faults of the campaign', () => {
+    for (let seed = 1; seed <= (IS_LONG ? 500 : 20); seed++)
+      expect(runBarrier(drawBarrierScenario(seed)).violations, `seed ${seed}`).toEqual([]);
+  });
+
+  it('lets a bank that is late begin the run that the others have sealed', () => {
+    const past = statusOf({ epoch: EPOCH + 1, served: NOON });
+    expect(new Driver().hear([past, past, null]).emitted('begin')).toEqual([
+      { type: 'begin', epoch: EPOCH, run: NOON, isLate: true },
+    ]);
+  });
+
+  it('asks for no later run once the epoch is agreed, unless another bank does', () => {
+    const go = statusOf({ run: NOON, stage: 'go' });
+    const bank = new Driver().at(NOON).hear([go, go, go]).step({ type: 'agreed', epoch: EPOCH });
+    expect(bank.at(NOON + DAY).tick().status).toMatchObject({ wish: NOON, stage: 'go' });
+    expect(bank.hear([go, go, { ...go, wish: NOON + 1 }]).status.wish).toBe(NOON + DAY);
+    expect(bank.emitted('withdraw')).toEqual([]);
+  });
+});
+
+describe('a run number', () => {
+  it('is the same for all requests of one minute', () => {
+    const runs = [0, 59_999, 60_000].map((after) => requestedRun(NOON + after) - NOON);
+    expect(runs).toEqual([500, 500, 60_500]);
+  });
+
+  it('tells its scheduled time, also after retries', () => {
+    expect([NOON, NOON + 3, requestedRun(NOON), requestedRun(NOON) + 3].map(scheduledTimeOf)).toEqual([
+      NOON,
+      NOON,
+      0,
+      0,
+    ]);
+  });
+});
+
+describe('a status', () => {
+  it('is refused if it is truncated or has trailing bytes', () => {
+    const status = statusOf({ run: NOON, stage: 'go' });
+    const bytes = encodeBarrierStatus(status);
+    expect(decodeBarrierStatus(bytes)).toEqual(status);
+    for (let length = 0; length < bytes.length; length++)
+      expect(decodeBarrierStatus(bytes.subarray(0, length))).toBeNull();
+    const longer = Uint8Array.of(...bytes, 0);
+    expect(new Driver().step({ type: 'message', from: 1, bytes: longer }).emitted('refused')).toEqual([
+      { type: 'refused', from: 1, code: 'START_BARRIER_MALFORMED' },
+    ]);
+  });
+});
