@@ -1,6 +1,7 @@
 // @ts-check
 
 import { admission } from './mutations/admission.mjs';
+import { barrier } from './mutations/barrier.mjs';
 import { bounds } from './mutations/bounds.mjs';
 import { certificates } from './mutations/certificates.mjs';
 import { consensus } from './mutations/consensus.mjs';
@@ -53,6 +54,7 @@ export const mutations = [
   ...views,
   ...votes,
   ...totals,
+  ...barrier,
   ...signer,
   ...oprfNode,
   ...dkg,

@@ -13,6 +13,7 @@ import { mutations } from './mutations.mjs';
  * other campaign is a family of simulator scenarios.
  */
 const SCRIPTED = {
+  barrier: ['attacks/barrier.ts', 'barrierAttacks'],
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],

@@ -22,6 +22,8 @@ export interface BarrierBounds {
   /** The number of changes to the operators' folders. */
   readonly placements: number;
   readonly crashes: number;
+  /** Whether the Byzantine bank also names a run of its own, which makes honest banks fall back to a further one. */
+  readonly inventsRun: boolean;
 }
 
 /** A bank with its past. */
@@ -57,9 +59,9 @@ const textOf = (status: BarrierStatus | null): string => {
 };
 
 /** Returns the statuses that a Byzantine bank tries on a bank that sees these. */
-function lies(seen: readonly (BarrierStatus | null)[], successors: number): (BarrierStatus | null)[] {
+function lies(seen: readonly (BarrierStatus | null)[], { successors, inventsRun }: BarrierBounds): (BarrierStatus | null)[] {
   const named = seen.flatMap((status) => (status ? [status.wish, status.run] : []));
-  const runs = new Set([...named.filter((run) => run > 0), NOON + 7]);
+  const runs = new Set([...named.filter((run) => run > 0), ...(inventsRun ? [NOON + 7] : [])]);
   const consents = Array.from({ length: successors }, (_, i) => successorId(i + 1)).flatMap((successor) =>
     [null, EPOCH, EPOCH + 1].map((signedFor) => ({
       successor,
@@ -190,7 +192,7 @@ class Search {
     const isSigned = one?.consent?.signature || other?.consent?.signature;
     if (!isSigned && textOf(one) > textOf(other)) return this.#hear(state, other, one);
     return memoized(this.#heard, `${state.id}/${textOf(one)}/${textOf(other)}`, () => {
-      const results = lies([state.status, one, other], this.bounds.successors).map((lie) => {
+      const results = lies([state.status, one, other], this.bounds).map((lie) => {
         const transition = this.machine.apply(state, { type: 'hear', statuses: [one, other, lie] });
         const outputs = transition.outputs.map((each) =>
           JSON.stringify(each, (_, v) => (v instanceof Uint8Array ? [v[0], v[1]] : v)),

@@ -1,4 +1,13 @@
-import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+} from 'node:fs';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
@@ -208,6 +217,30 @@ describe('nodes in service', () => {
       epoch: 1,
       notReadyReason: expect.stringMatching(/lost its log/),
     });
+  });
+
+  it('consent to the manifest that is in the folder now, and to none once it is removed', async () => {
+    await world.configure(ALL);
+    await world.start('abcd', { log: 'new' });
+    world.request('ab');
+    await world.sealed('abcd', 0);
+    for (const occasion of ['first', 'second']) {
+      const successor = founded([...KEYS.slice(0, 3), newKeys('d', occasion)]);
+      // A rename leaves no moment in which the file is missing.
+      renameSync(
+        world.write('placed.json', manifestDocument(successor)),
+        world.at('a/successors/1.manifest.json'),
+      );
+      await until(() =>
+        world.lines.some(
+          ({ msg, consortiumId }) =>
+            msg === 'successor consented to' && consortiumId === toHex(successor.consortiumId),
+        ),
+      );
+    }
+    rmSync(world.at('a/successors/1.manifest.json'));
+    world.request('ab');
+    expect(await world.sealed('abcd', 1)).toEqual(COMPLETE);
   });
 
   it('do not bring in an export that grew old or was replaced while there was no quorum', async () => {
