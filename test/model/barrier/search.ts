@@ -59,7 +59,10 @@ const textOf = (status: BarrierStatus | null): string => {
 };
 
 /** Returns the statuses that a Byzantine bank tries on a bank that sees these. */
-function lies(seen: readonly (BarrierStatus | null)[], { successors, inventsRun }: BarrierBounds): (BarrierStatus | null)[] {
+function lies(
+  seen: readonly (BarrierStatus | null)[],
+  { successors, inventsRun }: BarrierBounds,
+): (BarrierStatus | null)[] {
   const named = seen.flatMap((status) => (status ? [status.wish, status.run] : []));
   const runs = new Set([...named.filter((run) => run > 0), ...(inventsRun ? [NOON + 7] : [])]);
   const consents = Array.from({ length: successors }, (_, i) => successorId(i + 1)).flatMap((successor) =>
