@@ -16,6 +16,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile-for.test.ts',
   'test/cli/commands/wrong-uses.test.ts',
   'test/node/service/service.test.ts',
+  'test/model/barrier.test.ts',
   'test/node/service/oprf.test.ts',
   'test/node/service/replication.test.ts',
   'test/node/service/stale-records.test.ts',

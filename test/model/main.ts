@@ -1,10 +1,11 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/model.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, oprf-key, holder-threshold, slices
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, barrier, oprf-key, holder-threshold, slices
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
+import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';
 import { BankMachine } from './consensus/bank-machine.js';
 import { type Bounds, Space } from './consensus/bounds.js';
 import { explore } from './consensus/explore.js';
@@ -133,6 +134,14 @@ const parts: Record<string, () => void> = {
       report(`if ${name}`, () => {
         const { states, found } = searchRuns({ runs: 3, views: 2 }, rules);
         return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
+      });
+  },
+
+  barrier() {
+    for (const [name, bounds] of Object.entries(BARRIER_WORLDS))
+      report(`the start barrier: ${name}`, () => {
+        const { states, bankStates, violation } = searchBarrier(bounds);
+        return { counts: `${states} states, ${bankStates} of a bank`, failure: violation };
       });
   },
 

@@ -12,7 +12,7 @@ import { type BankSettings, DELTA, type Outage } from './scenario.js';
 /** The wall clock time at which a simulation starts. */
 export const START = Date.UTC(2030, 0, 1) + 1000;
 export const POLL_MS = 2000;
-export const OPRF_WAIT_MS = 30_000;
+const OPRF_WAIT_MS = 30_000;
 /** The interval at which an export is rewritten. */
 const EXPORT_MS = 15_000;
 

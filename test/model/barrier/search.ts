@@ -26,6 +26,47 @@ export interface BarrierBounds {
   readonly inventsRun: boolean;
 }
 
+const CALM: BarrierBounds = {
+  days: [0, 0, 0],
+  jumps: 0,
+  successors: 0,
+  placements: 0,
+  crashes: 0,
+  inventsRun: false,
+};
+export const ONE_RUN: BarrierBounds = { ...CALM, crashes: 1, inventsRun: true };
+export const HANDSHAKE: BarrierBounds = { ...CALM, days: [-1, -1, -1], successors: 2, placements: 3 };
+
+/** The worlds of `npm run model -- barrier`. */
+export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
+  'one run, a crash': ONE_RUN,
+  'one clock behind, a crash': { ...CALM, days: [-1, 0, 0], crashes: 1 },
+  'one clock a day ahead': { ...CALM, days: [0, 0, 1] },
+  'one clock jumps a day': { ...CALM, jumps: 1 },
+  'two successors, a crash': { ...HANDSHAKE, placements: 4, crashes: 1 },
+  'a successor races the epoch': { ...CALM, successors: 1, placements: 3, inventsRun: true },
+};
+
+/** Weaker barriers, each with a world and the violation that the search must find in it. */
+export const WEAKENINGS: readonly (readonly [string, BarrierBounds, Partial<BarrierOptions>, RegExp])[] = [
+  ['one bank is believed', ONE_RUN, { thresholds: { size: 4, faults: 0, quorum: 3 } }, /^(validity|haste):/],
+  ['two ready banks are a quorum', ONE_RUN, { thresholds: { size: 4, faults: 1, quorum: 2 } }, /^haste:/],
+  ['all banks are needed', ONE_RUN, { thresholds: { size: 4, faults: 1, quorum: 4 } }, /^termination:/],
+  [
+    'two consents are a quorum',
+    HANDSHAKE,
+    { thresholds: { size: 4, faults: 1, quorum: 2 } },
+    /^(consent|signatures):/,
+  ],
+  ['signatures are not verified', HANDSHAKE, { verify: () => true }, /^signatures:/],
+  [
+    'a restart loses the promises',
+    { ...CALM, successors: 1, placements: 2, crashes: 1 },
+    { saved: undefined },
+    /^exclusion:/,
+  ],
+];
+
 /** A bank with its past. */
 interface Bank {
   readonly id: number;

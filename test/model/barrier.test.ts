@@ -1,0 +1,16 @@
+import { describe, expect, it } from 'vitest';
+import { HANDSHAKE, ONE_RUN, searchBarrier, WEAKENINGS } from './barrier/search.js';
+
+describe('the start barrier and the handshake, in every state', () => {
+  it('keep their guarantees in one run with a crash', () => {
+    expect(searchBarrier(ONE_RUN)).toEqual({ states: 929, bankStates: 74, violation: null });
+  });
+
+  it('keep them while operators choose between two successors', () => {
+    expect(searchBarrier(HANDSHAKE)).toEqual({ states: 4996, bankStates: 132, violation: null });
+  });
+
+  it.each(WEAKENINGS)('fail if %s', (_, bounds, options, violation) => {
+    expect(searchBarrier(bounds, options).violation).toMatch(violation);
+  });
+});
