@@ -42,6 +42,11 @@ export class ReplicationChecker {
     return this.#executedIn.get(batchId(batch));
   }
 
+  /** The names of the ordered tallies, in order. */
+  get tallies(): readonly string[] {
+    return this.#model.tallies;
+  }
+
   /** Checks an entry that a replica has committed. */
   committed(replica: number, index: number, payload: Uint8Array): void {
     const known = this.#order[index - 1];
@@ -201,6 +206,11 @@ class PaymentModel {
   /** Returns whether the batch with this id was executed. */
   hasExecuted(id: string): boolean {
     return this.#done.has(id);
+  }
+
+  /** The names of the ordered tallies, in order. */
+  get tallies(): readonly string[] {
+    return [...this.#answers.keys()];
   }
 
   /** Returns an account's balance. */

@@ -84,7 +84,9 @@ describe('a history of payments', () => {
     for (const [request, completion] of calls) history.invoke(request)(completion);
     const state: Record<string, number> = { 'account/a': balance, 'account/b': 200 - balance };
     for (const [name, count] of Object.entries(tallies)) state[`tally/${name}`] = count;
-    return history.check({ get: (key) => (key in state ? encode(u53, state[key]!) : null) }).join();
+    const final = { get: (key: string) => (key in state ? encode(u53, state[key]!) : null) };
+    expect(history.check(final, ['y', 'x'])).toEqual(history.check(final, ['x', 'y']));
+    return history.check(final).join();
   }
 
   it('may have an unknown call take effect late or never', () => {

@@ -82,15 +82,18 @@ export class History {
   /**
    * Returns the violations of linearizability.
    * @param final the state after everything has been executed. Its tallies tell which requests took effect.
+   * @param guess the names of the requests in the order to try first. It cannot change the verdict, but without
+   * it a few dozen concurrent calls with unknown outcomes are too many to search.
    */
-  check(final: Pick<StateReader, 'get'>): string[] {
+  check(final: Pick<StateReader, 'get'>, guess: readonly string[] = []): string[] {
     const read = (key: string): number | null => {
       const value = final.get(key);
       return value && decode(u53, value);
     };
     const calls: Call<Request | 'read', string>[] = [];
     const problems: string[] = [];
-    for (const [request, { attempts, seen }] of this.#requests) {
+    const requests = [...this.#requests].sort(([a], [b]) => guess.indexOf(a.name) - guess.indexOf(b.name));
+    for (const [request, { attempts, seen }] of requests) {
       const count = read(`tally/${request.name}`) ?? 0;
       const [first] = seen;
       const start = attempts.find(({ failed }) => !failed);

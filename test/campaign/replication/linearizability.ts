@@ -1,6 +1,6 @@
 /**
  * A linearizability checker: the search of Wing and Gong (1993) with the memoization of Lowe (2017), as in
- * Porcupine. It sees only what callers saw, and knows nothing about the order in the log.
+ * Porcupine. Its verdict depends only on what callers saw.
  */
 
 /** One call in a history. Times are positions in one real-time order. */
@@ -22,18 +22,16 @@ export interface SequentialModel<I> {
 }
 
 /** The most configurations that a search visits. The problem is NP-complete, so it needs a limit. */
-const MAX_CONFIGURATIONS = 2_000_000;
+const MAX_CONFIGURATIONS = 100_000;
 
 /**
  * Returns whether the calls can be put into one order that respects real time and in which the model gives
  * every output that was seen.
+ * @param history the calls, in the order in which to try them. That affects only the length of the search.
  * @throws if the search exceeds its limit
  */
 export function isLinearizable<I>(model: SequentialModel<I>, history: readonly Call<I, string>[]): boolean {
-  // A call that returned early probably took effect early, so this order rarely needs backtracking.
-  const calls = history
-    .toSorted((a, b) => a.returnedAt - b.returnedAt)
-    .map((call, i) => ({ ...call, bit: 1n << BigInt(i) }));
+  const calls = history.map((call, i) => ({ ...call, bit: 1n << BigInt(i) }));
   const visited = new Set<string>();
 
   function search(placed: bigint, state: string): boolean {
@@ -43,10 +41,11 @@ export function isLinearizable<I>(model: SequentialModel<I>, history: readonly C
       throw new Error('the history is too hard to check');
     const remaining = calls.filter(({ bit }) => (placed & bit) === 0n);
     if (remaining.length === 0) return true;
+    const firstReturn = Math.min(...remaining.map(({ returnedAt }) => returnedAt));
     const moves = [];
     for (const { input, output, invokedAt, bit } of remaining) {
       // A call cannot precede one that returned before it was invoked.
-      if (invokedAt > remaining[0]!.returnedAt) continue;
+      if (invokedAt > firstReturn) continue;
       const next = model.step(state, input);
       if (output !== undefined && output !== next.output) continue;
       // Placing a read as early as possible rules out no order of the other calls.

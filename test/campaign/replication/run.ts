@@ -138,7 +138,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     const current = [...honest].filter(([, node]) => node.executor.applied === checker.last);
     for (const [i, node] of current) checker.state(i, node.executor);
-    if (current[0]) checker.violations.push(...history.check(current[0][1].executor));
+    if (current[0] && checker.violations.length === 0)
+      checker.violations.push(...history.check(current[0][1].executor, checker.tallies));
     // An undeclared loss that is still unnoticed may stop the replica at any later time.
     if (
       operator &&

@@ -68,7 +68,7 @@ export const replication = [
       },
     ],
     campaign: 'replication',
-    settings: {},
+    settings: { replicas: 4, pace: 0.1, healsAtMs: 30_000 },
     alarm: /^order:/,
   },
   {

@@ -234,7 +234,8 @@ export function runReconfiguration(
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     const current = members.filter(isCurrent);
     for (const [node, { executor }] of current) checker.state(node, executor);
-    if (current[0]) checker.violations.push(...history.check(current[0][1].executor));
+    if (current[0] && checker.violations.length === 0)
+      checker.violations.push(...history.check(current[0][1].executor, checker.tallies));
   } catch (error) {
     checker.violations.push(violationOf(error));
   }
