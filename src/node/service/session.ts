@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
@@ -16,7 +16,7 @@ import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { asInput } from '../../system/errors.js';
+import { inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import { datasetCodec } from '../host/signer-requests.js';
 import { lingerMs } from '../host/wait.js';
@@ -452,8 +452,16 @@ export class Session {
     if (!existsSync(file)) return null;
     const { consortiumId } = this.consortium.manifest;
     const bytes = readFileSync(file);
-    if (!equalBytes(bytes.subarray(0, consortiumId.length), consortiumId)) return null;
-    return asInput(file, () => read(bytes.subarray(consortiumId.length)));
+    const id = bytes.subarray(0, consortiumId.length);
+    const isWhole = id.length === consortiumId.length;
+    if (isWhole && !equalBytes(id, consortiumId)) return null;
+    return (
+      (isWhole && unlessRefused(() => read(bytes.subarray(id.length)))) ||
+      inputError(
+        file,
+        'it is truncated or damaged; remove it. At worst this bank is left out of the current run',
+      )
+    );
   }
 
   get #recordsCodec() {

@@ -1,7 +1,11 @@
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
+import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { inspectNode } from '../../../src/node/service/inspect.js';
+import { NodeLog } from '../../../src/node/service/logger.js';
+import { NodeService } from '../../../src/node/service/service.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { BANKS, until, World } from './world.js';
+import { BANKS, MANIFEST, until, World } from './world.js';
 
 const DAY = 86_400_000;
 /** Every day at noon, by a clock that the tests move. */
@@ -42,6 +46,23 @@ async function expectSealed(time: number, balance: string): Promise<void> {
   expect(world.text('a/results/000000/reconciled.csv')).toBe(`k,v\n1,${balance}\n`);
   expect(world.text('a/results/000000/breaks.csv').trim().split('\n')).toHaveLength(1);
 }
+
+describe('a state file', () => {
+  it.each([
+    ['records', 7],
+    ['barrier', 7],
+    ['barrier', 33],
+  ])('is reported with the remedy if it is %s, cut to %i bytes', async (name, length) => {
+    await world.configure();
+    writeFileSync(
+      world.at(`a/state/${name}`),
+      Uint8Array.of(...MANIFEST.consortiumId, 0).subarray(0, length),
+    );
+    const { setup } = await inspectNode(world.at('a/node.json'), { log: 'new' });
+    const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })), { log: 'new' });
+    await expect(service.run()).rejects.toThrow(new RegExp(`${name}: it is truncated or damaged; remove it`));
+  });
+});
 
 describe('records that waited for a quorum', () => {
   it('are not sealed days later, when one export was late and another bank died', async () => {
