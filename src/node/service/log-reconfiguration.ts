@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import { membershipFault, unfitSuccessor } from '../../replication/host/reconfiguration.js';
 import { type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import { shareTransport } from '../host/channels.js';
@@ -17,8 +18,15 @@ import { lingerMs } from '../host/wait.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
 import type { PeerTransport } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
+import type { Keyring } from './keyring.js';
 import { type ConsortiumConfiguration, writeLogReconfiguration } from './reconfiguration.js';
-import type { NodeSetup } from './types.js';
+
+/** The parts of a node's setup that its log needs. */
+interface LogSetup {
+  readonly config: NodeConfig;
+  readonly suite: Suite;
+  readonly keyring: Keyring;
+}
 
 /** Returns the manifests under which the log ran before this configuration, oldest first. */
 function predecessorsOf({ previous }: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
@@ -28,7 +36,7 @@ function predecessorsOf({ previous }: ConsortiumConfiguration, config: NodeConfi
 
 /** Returns the setup of a node's replica under a configuration. */
 export function nodeReplicaSetup(
-  { config, suite }: NodeSetup,
+  { config, suite }: LogSetup,
   consortium: ConsortiumConfiguration,
   secrets: BankSecrets,
 ): ReplicaSetup {
@@ -81,7 +89,7 @@ export class LogReconfiguration {
   #move: Attempt | null = null;
 
   constructor(
-    private readonly setup: NodeSetup,
+    private readonly setup: LogSetup,
     private readonly consortium: ConsortiumConfiguration,
     private readonly replica: ReplicaHost,
     private readonly links: PeerTransport,
