@@ -113,13 +113,22 @@ export const replication = [
       },
     ],
     campaign: 'replication',
-    settings: { replicas: 3, clients: 3, submissions: 60, pace: 0.1, healsAtMs: 20_000 },
+    settings: {
+      replicas: 3,
+      clients: 3,
+      submissions: 60,
+      pace: 0.1,
+      healsAtMs: 20_000,
+      latencyMs: 200,
+      interval: 100,
+      message: 1,
+    },
     alarm: /^(order|acknowledged):/,
   },
   {
     name: 'raft-late-message-cuts',
     fault: 'truncates its log after the previous entry, even if the message repeats a prefix of it',
-    guarantee: 'termination: late messages keep removing what later ones added',
+    guarantee: 'durability: a late message removes entries that were acknowledged',
     edits: [
       { file: 'replication/raft/raft.ts', find: 'if (conflict >= 0) wal', replace: 'wal' },
       {
@@ -129,8 +138,19 @@ export const replication = [
       },
     ],
     campaign: 'replication',
-    settings: {},
-    alarm: /^(order|acknowledged|termination):/,
+    settings: {
+      replicas: 3,
+      clients: 3,
+      submissions: 40,
+      latencyMs: 200,
+      duplicate: 0.5,
+      reorder: 0.5,
+      window: 256,
+      message: 1,
+      healsAtMs: 5000,
+    },
+    alarm:
+      /^(order|acknowledged|termination):|^error: \d stops: the leader has this replica's acknowledgement/,
   },
   {
     name: 'raft-sent-counts-as-stored',
@@ -144,7 +164,7 @@ export const replication = [
       },
     ],
     campaign: 'replication',
-    settings: {},
+    settings: { replicas: 3, clients: 3, submissions: 40, pace: 0.1, healsAtMs: 20_000, window: 256 },
     alarm: /^(order|acknowledged):/,
   },
   {
