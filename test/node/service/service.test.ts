@@ -6,6 +6,7 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  truncateSync,
   utimesSync,
 } from 'node:fs';
 import { pino } from 'pino';
@@ -23,6 +24,7 @@ import {
   storeForwarded,
 } from '../../../src/node/service/reconfiguration.js';
 import { ResultWriter } from '../../../src/node/service/result-writer.js';
+import { NodeService } from '../../../src/node/service/service.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { nodeFileSystem } from '../../../src/node/storage/file-system.js';
@@ -83,6 +85,31 @@ async function expectReceipt(bank: string, epoch: number): Promise<void> {
 }
 
 describe('nodes in service', () => {
+  it('name each truncated state file and its remedy, and run again once it is applied', async () => {
+    await world.configure(ALL);
+    await world.start('abcd', { log: 'new', once: true });
+    for (const { ended } of world.nodes.values()) await ended;
+    const cwd = world.at('a');
+    for (const [name, length, remedy] of [
+      ['progress.json', 20, /progress.json: it is truncated or damaged; remove it/],
+      ['records', 10, /records: it is truncated or damaged; remove it/],
+      ['barrier', 33, /barrier: it is truncated or damaged; remove it/],
+      ['from-0/log', 300, /log: the file was truncated from \d+ to 300 bytes; start once with --log lost/],
+    ] as const) {
+      const file = `${cwd}/state/${name}`;
+      truncateSync(file, length);
+      const started = async () => {
+        const { setup, problems } = await inspectNode(`${cwd}/node.json`, {});
+        if (!setup) throw new Error(problems.map(formatProblem).join());
+        return new NodeService(setup, new logger.NodeLog(pino({ level: 'silent' }))).run();
+      };
+      await expect(started()).rejects.toThrow(remedy);
+      rmSync(file);
+    }
+    await world.start('bcd');
+    await world.start('a', { log: 'lost' });
+  });
+
   it('finish the epoch when stopped, and continue with the next after a power cut', async () => {
     await world.configure(ALL);
     world.onLine = ({ bank, msg }) => {
