@@ -1,9 +1,11 @@
 import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { build } from '../../cli/built.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { build, concordat } from '../../cli/built.js';
 import { hasSqlite } from './ledger-api.js';
 import { NodeProcesses, Submitters } from './node-processes.js';
-import { BANKS, until } from './world.js';
+import { BANKS, founded, KEYS, newKeys, until } from './world.js';
 
 it.skipIf(!hasSqlite)(
   'real nodes keep one ledger, and execute every acknowledged operation exactly once',
@@ -37,6 +39,33 @@ it.skipIf(!hasSqlite)(
     await nodes.configure();
     await nodes.spawn(members, '--log', 'new');
     for (const bank of members) submitters.add(bank, nodes.apis.get(bank)!);
+    await progress();
+
+    /** Seals an epoch, and has all members switch to a successor from the next one on. */
+    const reconfigure = async (sealed: number, successor: Manifest): Promise<void> => {
+      const from = nodes.lines.length;
+      for (const bank of members) {
+        nodes.write(`${bank}/successors/${sealed + 1}.manifest.json`, manifestDocument(successor));
+        await nodes.apis.get(bank)!.post('/epochs', {});
+      }
+      await nodes.said(members, 'manifest changed', from);
+      await nodes.said(members, 'in service', from);
+    };
+
+    const rotated = newKeys('a');
+    nodes.secret('a/successors/1.keystore.json', rotated.keystore);
+    await reconfigure(0, founded([rotated, ...KEYS.slice(1)]));
+    await progress();
+
+    // The fifth member comes first in the manifest, so the index of every other bank changes.
+    const fifth = newKeys('e');
+    await nodes.configureNewBank(fifth);
+    await nodes.enableLog('e');
+    await reconfigure(1, founded([fifth, rotated, ...KEYS.slice(1)]));
+    for (const epoch of [1, 2]) nodes.copyReconfiguration('a', 'e', epoch);
+    await nodes.spawn(['e'], '--log', 'new');
+    members.push('e');
+    submitters.add('e', nodes.apis.get('e')!);
     await progress();
 
     // A restored backup lacks operations that the bank has since signed, voted for and acknowledged.
@@ -90,5 +119,11 @@ it.skipIf(!hasSqlite)(
       const once = [...acknowledged.keys()].sort().map((id) => ({ key: `count/${id}`, value: 1 }));
       expect(await api.scan('count/')).toEqual(once);
     }
+
+    // An auditor who trusts only the genesis manifest verifies the whole ledger.
+    nodes.write('audit.json', (await nodes.apis.get('a')!.request('/log/audit')).body);
+    const trusted = ['--manifest', 'a/manifest.json', '--successors', 'a/successors'];
+    const { stdout } = await concordat(nodes.path, 'verify', 'audit.json', '--audit', '--json', ...trusted);
+    expect(JSON.parse(stdout)).toMatchObject({ valid: true, certified: true });
   },
 );

@@ -106,6 +106,26 @@ export class World extends Folder {
     }
   }
 
+  /** Creates the folder of a bank that a successor adds, and gives the founders its address. */
+  async configureNewBank(keys: ReturnType<typeof newKeys>): Promise<void> {
+    const bank = keys.published.id;
+    const [listen] = await freeAddresses(1);
+    const config = this.json('a/node.json');
+    const peers = { ...(config.peers as unknown as object), [bank]: listen };
+    for (const name of ['state', 'successors'])
+      mkdirSync(this.at(`${bank}/${name}`), { recursive: true, mode: 0o700 });
+    for (const name of ['manifest.json', 'data.csv']) this.write(`${bank}/${name}`, this.text(`a/${name}`));
+    this.secret(`${bank}/keystore.json`, keys.keystore);
+    this.write(`${bank}/node.json`, { ...config, bank, listen, peers });
+    for (const founder of BANKS) this.alter(`${founder}/node.json`, { peers });
+  }
+
+  /** Copies the reconfiguration that takes effect in an epoch from one bank to another. */
+  copyReconfiguration(from: string, to: string, epoch: number): void {
+    const name = `successors/${epoch}.succession.json`;
+    this.write(`${to}/${name}`, this.text(`${from}/${name}`));
+  }
+
   secret(name: string, content: string | object): void {
     chmodSync(this.write(name, content), 0o600);
   }
