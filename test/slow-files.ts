@@ -21,6 +21,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/service/replication.test.ts',
   'test/node/service/stale-records.test.ts',
   'test/node/service/one-ledger.test.ts',
+  'test/node/service/log-reconfiguration.test.ts',
   'test/cli/commands/reconcile-sensitive.test.ts',
   'test/cli/commands/reconcile-bank-statements.test.ts',
   'test/cli/width.test.ts',

@@ -7,6 +7,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
@@ -56,7 +57,11 @@ export function nodeReplicaSetup(
  * which cannot be taken back.
  * @throws `SUCCESSOR_UNFIT`
  */
-export function expectLogCanFollow(inForce: Manifest, successor: Manifest): void {
+export function expectLogCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
+  for (let each: typeof consortium.previous = consortium; each; each = each.previous)
+    if (equalBytes(each.manifest.consortiumId, successor.consortiumId))
+      throw unfitSuccessor('the consortium has already run under it');
+  const inForce = consortium.manifest;
   const idsOf = ({ banks }: Manifest): string[] => banks.map(({ id }) => id);
   const fault = membershipFault(idsOf(inForce), idsOf(successor), inForce.faults);
   if (fault) throw unfitSuccessor(fault);

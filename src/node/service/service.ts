@@ -288,7 +288,7 @@ export class NodeService {
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
     expectCompatibleSuccessor(consortium.manifest, manifest);
-    if (this.setup.machine) expectLogCanFollow(consortium.manifest, manifest);
+    if (this.setup.machine) expectLogCanFollow(consortium, manifest);
     await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
     return manifest;
   }

@@ -63,12 +63,14 @@ describe.skipIf(!hasSqlite)('nodes with a replicated log', { timeout: 240_000 },
 
     const unfit = founded([newKeys('e'), newKeys('f'), ...KEYS.slice(2)]);
     propose('a', 1, unfit);
+    propose('b', 1, founded(KEYS));
     await world.start('abcd');
-    await world.said('a', 'successor not taken');
-    expect(world.lines.findLast(({ msg }) => msg === 'successor not taken')).toMatchObject({
-      code: 'SUCCESSOR_UNFIT',
-    });
-    propose('abcd', 1, founded(KEYS.toReversed()));
+    await world.said('ab', 'successor not taken');
+    for (const { code } of world.lines.filter(({ msg }) => msg === 'successor not taken'))
+      expect(code).toBe('SUCCESSOR_UNFIT');
+    const rotated = newKeys('a');
+    world.secret('a/successors/1.keystore.json', rotated.keystore);
+    propose('abcd', 1, founded([rotated, ...KEYS.slice(1)]));
     await switched('abcd', 0);
     await world.halt();
 

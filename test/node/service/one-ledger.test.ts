@@ -57,15 +57,15 @@ it.skipIf(!hasSqlite)(
     await reconfigure(0, founded([rotated, ...KEYS.slice(1)]));
     await progress();
 
-    // The fifth member comes first in the manifest, so the index of every other bank changes.
-    const fifth = newKeys('e');
+    // A manifest lists its banks by name, so the fifth member shifts the indexes of three others.
+    const fifth = newKeys('aa');
     await nodes.configureNewBank(fifth);
-    await nodes.enableLog('e');
+    await nodes.enableLog('aa');
     await reconfigure(1, founded([fifth, rotated, ...KEYS.slice(1)]));
-    for (const epoch of [1, 2]) nodes.copyReconfiguration('a', 'e', epoch);
-    await nodes.spawn(['e'], '--log', 'new');
-    members.push('e');
-    submitters.add('e', nodes.apis.get('e')!);
+    for (const epoch of [1, 2]) nodes.copyReconfiguration('a', 'aa', epoch);
+    await nodes.spawn(['aa'], '--log', 'new');
+    members.push('aa');
+    submitters.add('aa', nodes.apis.get('aa')!);
     await progress();
 
     // A restored backup lacks operations that the bank has since signed, voted for and acknowledged.
