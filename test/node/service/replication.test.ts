@@ -12,7 +12,7 @@ import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
 import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
-import { BANKS, founded, KEYS, MANIFEST, until, World } from './world.js';
+import { BANKS, founded, KEYS, MANIFEST, newKeys, until, World } from './world.js';
 
 const TOKEN = 'b2'.repeat(32);
 const LOG = { replication: { machine: '../machine.mjs' } };
@@ -262,6 +262,26 @@ describe('a node with replication', () => {
     expect((await world.apis.a!.request('/view')).status).toBe(200);
     world.write('a/successors/1.manifest.json', manifest);
     await until(() => world.lines.some(({ reason }) => /set replication.machine/.test(String(reason))));
+  });
+
+  it('keeps the documents of an earlier manifest, and does not reuse their ids', async () => {
+    await world.configure({ replication: {} });
+    await world.start(BANKS, { log: 'new' });
+    const api = world.apis.a!;
+    const path = `/decisions/${encodeURIComponent(FEE.id)}/document`;
+    for (const bank of BANKS) await world.apis[bank]!.post('/decisions', FEE);
+    await until(async () => (await api.request(path)).status === 200);
+    const rotated = newKeys('a');
+    world.secret('a/successors/1.keystore.json', rotated.keystore);
+    const successor = manifestDocument(founded([rotated, ...KEYS.slice(1)]));
+    for (const bank of BANKS) world.write(`${bank}/successors/1.manifest.json`, successor);
+    const from = world.lines.length;
+    world.request(BANKS);
+    await world.said(BANKS, 'manifest changed', from);
+    await world.said(BANKS, 'in service', from);
+    expect(verifyDecision(MANIFEST, (await api.request(path)).body).outcome).toBe('approved');
+    expect(refusal(await api.post('/decisions', FEE))).toBe('409 DECISION_ID_USED');
+    expect((await api.post('/decisions', { ...FEE, id: 'next' })).status).toBe(200);
   });
 
   it.each(['--log lost', 'a missing file'])('does not vote blindly after %s', async (cause) => {
