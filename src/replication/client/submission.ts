@@ -1,4 +1,4 @@
-import { encode } from '../../crypto/encoding/encoding.js';
+import { Writer } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import {
   BATCH_SIZE,
@@ -109,8 +109,9 @@ export function measureSubmission({ operations, idempotencyKey: key }: Submissio
   if (key !== undefined && !isIdempotencyKey(key)) throw submissionError({ code: 'IDEMPOTENCY_KEY_INVALID' });
   if (operations.length < 1 || operations.length > BATCH_SIZE)
     refuse('operations', BATCH_SIZE, operations.length);
-  let bytes = key === undefined ? 0 : key.length + KEY_OVERHEAD;
-  for (const operation of operations) bytes += encode(operationCodec, operation).length;
+  const writer = new Writer();
+  for (const operation of operations) operationCodec.write(writer, operation);
+  const bytes = writer.view().length + (key === undefined ? 0 : key.length + KEY_OVERHEAD);
   if (bytes > MAX_SUBMISSION_BYTES) refuse('bytes', MAX_SUBMISSION_BYTES, bytes);
   return bytes;
 }

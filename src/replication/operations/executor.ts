@@ -40,7 +40,7 @@ import { takeEntry } from './entry.js';
 import { AuditInspector, StateInspector } from './inspection.js';
 import { batchDigest, type SignedBatch } from './operation.js';
 import { type ExecutionRules, executeBatch } from './outcome.js';
-import type { ScanOptions, StateReader } from './state-machine.js';
+import type { ScanOptions, StateReader, WritableState } from './state-machine.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from './task.js';
 
 /**
@@ -356,10 +356,10 @@ export class Executor implements StateReader {
     return new Map([...this.#unwritten.audit].map(([index, record]) => [auditName(index), record]));
   }
 
-  /** Changes a key of the tree, and counts its bytes towards the next checkpoint. */
-  #set(key: string, value: Uint8Array | null): void {
-    this.#tree.set(key, value);
+  /** Changes a key of the tree, and counts its bytes towards the next checkpoint. Returns the previous value. */
+  #set(key: string, value: Uint8Array | null): Uint8Array | null {
     this.#unwritten.bytes += Math.max(weightOf(key, value), MIN_CHANGE_BYTES);
+    return this.#tree.set(key, value);
   }
 
   #decodeBatches(index: number, payload: Uint8Array): readonly SignedBatch[] {
@@ -379,11 +379,12 @@ export class Executor implements StateReader {
   }
 
   #executeBatch(signed: SignedBatch): BatchResult {
-    return this.records.executeOnce(signed, (batch) => {
-      const { outcomes, changes } = executeBatch(batch, this, this.options);
-      for (const { key, after } of changes) this.#set(APPLICATION + key, after);
-      return outcomes;
-    });
+    const state: WritableState = {
+      get: (key) => this.get(key),
+      scan: (prefix, options) => this.scan(prefix, options),
+      replace: (key, value) => this.#set(APPLICATION + key, value),
+    };
+    return this.records.executeOnce(signed, (batch) => executeBatch(batch, state, this.options));
   }
 
   #release(index: number, stable: Checkpoint | undefined): TaskAnswer {

@@ -112,11 +112,17 @@ const FIELDS = {
 };
 
 /**
- * Encodes an operation. Decoding is a hot path, so it builds an object literal, which is faster than
- * `struct`.
+ * Encodes an operation. This is a hot path, so it names the fields, which is faster than `struct`.
  */
 export const operationCodec: Codec<Operation> = {
-  write: struct<Operation>(FIELDS).write,
+  write(writer, operation) {
+    FIELDS.kind.write(writer, operation.kind);
+    FIELDS.schema.write(writer, operation.schema);
+    FIELDS.classification.write(writer, operation.classification);
+    FIELDS.compliance.write(writer, operation.compliance);
+    FIELDS.access.write(writer, operation.access);
+    FIELDS.payload.write(writer, operation.payload);
+  },
   read: (reader) => ({
     kind: FIELDS.kind.read(reader),
     schema: FIELDS.schema.read(reader),

@@ -4,12 +4,11 @@ import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/confi
 import { bankIdOf, isConsent, type LogConfiguration } from './configuration.js';
 import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
 import {
-  type Change,
   failOperation,
   type OperationError,
   type StateMachine,
-  StateOverlay,
-  type StateReader,
+  StateTransaction,
+  type WritableState,
 } from './state-machine.js';
 
 /** The maximum length of an operation's result in bytes. */
@@ -62,56 +61,31 @@ export interface ExecutionRules {
   readonly configuration?: LogConfiguration | undefined;
 }
 
-/** The effects of executing a batch. */
-interface BatchExecution {
-  /** The outcome of each operation, in order. */
-  readonly outcomes: readonly OperationOutcome[];
-  /** The changes to apply to the state. */
-  readonly changes: readonly Change[];
-}
-
 /**
- * Executes a batch against a state without changing it, and returns the outcomes and changes. An atomic batch
- * succeeds or fails as a whole. Roles are enforced here for every engine, whatever a leader lets through.
+ * Executes a batch on a state, and returns the outcome of each operation. An atomic batch succeeds or fails as a
+ * whole. Roles are enforced here for every engine, whatever a leader lets through.
+ * @throws whatever the state throws, after which it must be discarded
  */
 export function executeBatch(
   batch: OperationBatch,
-  state: StateReader,
+  state: WritableState,
   rules: ExecutionRules,
-): BatchExecution {
-  if (isConsent(batch)) return { outcomes: [{ type: 'done', value: NOTHING }], changes: [] };
-  // A local store failure must stop this replica. It must not fail an operation that succeeds at the others.
-  const failures: unknown[] = [];
-  const guarded = <T>(read: () => T): T => {
-    try {
-      return read();
-    } catch (failure) {
-      failures.push(failure);
-      throw failure;
-    }
+): readonly OperationOutcome[] {
+  if (isConsent(batch)) return [{ type: 'done', value: NOTHING }];
+  const execute = (operations: readonly Operation[]): readonly OperationOutcome[] => {
+    const transaction = new StateTransaction(state);
+    const outcomes = executeAtomically(operations, transaction, rules, batch.bank);
+    transaction.end(outcomes.every(({ type }) => type === 'done'));
+    return outcomes;
   };
-  const whole = new StateOverlay({
-    get(key) {
-      const name = `${key}`;
-      return guarded(() => state.get(name));
-    },
-    scan: (prefix, options) => guarded(() => state.scan(prefix, options)),
-  });
-  const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
-  const all: OperationOutcome[] = [];
-  for (const unit of units) {
-    const part = new StateOverlay(whole);
-    const outcomes = executeAtomically(unit, part, rules, batch.bank);
-    if (failures.length > 0) throw failures[0];
-    if (outcomes.every(({ type }) => type === 'done')) whole.merge(part);
-    all.push(...outcomes);
-  }
-  return { outcomes: all, changes: whole.changes };
+  return batch.atomic
+    ? execute(batch.operations)
+    : batch.operations.map((operation) => execute([operation])[0]!);
 }
 
 function executeAtomically(
   operations: readonly Operation[],
-  state: StateOverlay,
+  state: StateTransaction,
   { machine, roles, configuration }: ExecutionRules,
   bank: number,
 ): readonly OperationOutcome[] {
@@ -122,12 +96,13 @@ function executeAtomically(
     const denial = denialOf(roles, bank, operation);
     const outcome: OperationOutcome = denial
       ? { type: 'denied', code: denial }
-      : attempt(() => machine.execute(operation, state, bankIdOf(configuration, bank)) ?? new Uint8Array(0));
+      : attempt(() => machine.execute(operation, state, bankIdOf(configuration, bank)) ?? NOTHING);
     if (outcome.type !== 'done') return rolledBack(outcome.code).with(done.length, outcome);
     done.push(outcome);
   }
+  if (!machine.verify) return done;
   const verdict = attempt(() => {
-    const reason = machine.verify?.(state.changes, state) ?? null;
+    const reason = machine.verify!(state.changes, state) ?? null;
     return reason === null ? NOTHING : failOperation(reason);
   });
   if (verdict.type === 'done') return done;

@@ -97,39 +97,39 @@ export function failOperation(reason: string): never {
   );
 }
 
-interface TouchedKey extends Change {
-  after: Uint8Array | null;
-  isChanged: boolean;
+/** The state as the executor offers it to a {@link StateTransaction}. */
+export interface WritableState extends StateReader {
+  /** Sets or, with null, deletes a key. Returns its previous value. */
+  replace(key: string, value: Uint8Array | null): Uint8Array | null;
 }
 
-/** A write buffer on top of a state, which it leaves unchanged. */
-export class StateOverlay implements StateAccess {
-  /** Every key that was read or written, so that the underlying state is read only once per key. */
-  readonly #touched = new Map<string, TouchedKey>();
-  readonly #changed: TouchedKey[] = [];
+/**
+ * The access to the state that one operation or atomic batch gets. It checks the state machine's arguments, writes
+ * in place, and keeps an undo log.
+ */
+export class StateTransaction implements StateAccess {
+  readonly #state: WritableState;
+  readonly #writes: Change[] = [];
+  /** The first exception from the store, boxed because it may be any value. */
+  #failure: { readonly cause: unknown } | null = null;
+  #isOver = false;
 
-  constructor(private readonly below: StateReader) {}
-
-  get(key: string): Uint8Array | null {
-    return this.#touch(key).after;
+  constructor(state: WritableState) {
+    this.#state = state;
   }
 
-  scan(prefix: string, { after, limit = Number.POSITIVE_INFINITY }: ScanOptions = {}): readonly StateItem[] {
-    // Wrong types must fail the operation here, because an exception from below stops the replica.
-    if (
-      typeof prefix !== 'string' ||
-      typeof (after ?? '') !== 'string' ||
-      typeof limit !== 'number' ||
-      !(limit >= 0)
-    )
+  get(key: string): Uint8Array | null {
+    const name = `${key}`;
+    return this.#guard(() => this.#state.get(name));
+  }
+
+  scan(
+    prefix: string,
+    { after = '', limit = Number.POSITIVE_INFINITY }: ScanOptions = {},
+  ): readonly StateItem[] {
+    if (typeof prefix !== 'string' || typeof after !== 'string' || typeof limit !== 'number' || !(limit >= 0))
       failOperation('scan-out-of-bounds');
-    const own = this.#changed.filter(({ key }) => key.startsWith(prefix) && key > (after ?? ''));
-    // Each change hides at most one item from below.
-    const items = this.below
-      .scan(prefix, { after, limit: limit + own.length })
-      .filter(({ key }) => !this.#touched.get(key)?.isChanged);
-    for (const { key, after: value } of own) if (value) items.push({ key, value });
-    return items.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);
+    return this.#guard(() => this.#state.scan(prefix, { after, limit }));
   }
 
   set(key: string, value: Uint8Array): void {
@@ -141,36 +141,44 @@ export class StateOverlay implements StateAccess {
     )
       failOperation('key-out-of-bounds');
     if (!(value instanceof Uint8Array) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
-    this.#change(key, new Uint8Array(value));
+    this.#write(key, new Uint8Array(value));
   }
 
   delete(key: string): void {
-    this.#change(`${key}`, null);
+    this.#write(`${key}`, null);
   }
 
-  /** Applies the changes of an overlay that lies on top of this one. */
-  merge(above: StateOverlay): void {
-    for (const { key, after } of above.#changed) this.#change(key, after);
-  }
-
-  /** The changes, ordered by the first write to each key. */
+  /** The changes, one for each key, ordered by the first write to it. */
   get changes(): readonly Change[] {
-    return this.#changed.map(({ key, before, after }) => ({ key, before, after }));
+    const changes = new Map<string, Change>();
+    for (const write of this.#writes)
+      changes.set(write.key, { ...(changes.get(write.key) ?? write), after: write.after });
+    return [...changes.values()];
   }
 
-  #touch(key: string): TouchedKey {
-    const known = this.#touched.get(key);
-    if (known) return known;
-    const before = this.below.get(key);
-    const touched = { key, before, after: before, isChanged: false };
-    this.#touched.set(key, touched);
-    return touched;
+  /**
+   * Ends the transaction, and undoes its writes unless `keep` is true.
+   * @throws whatever the store has thrown meanwhile, even if the state machine caught it. A local failure must stop
+   * this replica, and not fail an operation that succeeds at the others.
+   */
+  end(keep: boolean): void {
+    this.#isOver = true;
+    if (this.#failure) throw this.#failure.cause;
+    if (!keep) for (const { key, before } of this.#writes.reverse()) this.#state.replace(key, before);
   }
 
-  #change(key: string, value: Uint8Array | null): void {
-    const touched = this.#touch(key);
-    if (!touched.isChanged) this.#changed.push(touched);
-    touched.isChanged = true;
-    touched.after = value;
+  #write(key: string, after: Uint8Array | null): void {
+    // A state machine that writes from a timer or a promise would otherwise change the state at a random point.
+    if (this.#isOver) return;
+    this.#writes.push({ key, before: this.#guard(() => this.#state.replace(key, after)), after });
+  }
+
+  #guard<T>(access: () => T): T {
+    try {
+      return access();
+    } catch (cause) {
+      this.#failure ??= { cause };
+      throw cause;
+    }
   }
 }

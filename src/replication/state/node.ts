@@ -8,6 +8,7 @@
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
+  type Codec,
   decode,
   encode,
   encodingError,
@@ -131,6 +132,18 @@ const prefixCodec = mapped(
   (units) => String.fromCharCode(...units),
 );
 
+const keyCodec = text(MAX_TREE_KEY, 'key');
+const valueCodec = bytes(MAX_VALUE, 'value');
+
+/** Encodes an item. Every checkpoint encodes thousands, so this names the fields, which is faster than `struct`. */
+const itemCodec: Codec<StateItem> = {
+  write(writer, { key, value }) {
+    keyCodec.write(writer, key);
+    valueCodec.write(writer, value);
+  },
+  read: (reader) => ({ key: keyCodec.read(reader), value: valueCodec.read(reader) }),
+};
+
 /**
  * The canonical encoding of a node, which is hashed and sent. It omits where nodes are stored, so equal states
  * have equal digests.
@@ -144,11 +157,7 @@ const nodeCodec = union<{
   };
 }>({
   leaf: struct({
-    items: list(
-      struct<StateItem>({ key: text(MAX_TREE_KEY, 'key'), value: bytes(MAX_VALUE, 'value') }),
-      LEAF_WEIGHT / ITEM_WEIGHT,
-      'items',
-    ),
+    items: list(itemCodec, LEAF_WEIGHT / ITEM_WEIGHT, 'items'),
   }),
   inner: struct({
     weight: varint,

@@ -18,6 +18,7 @@ import {
   innerOf,
   LEAF_WEIGHT,
   leafOf,
+  MAX_DEPTH,
   type NodeLink,
   nodeDigest,
   SLOTS,
@@ -93,17 +94,20 @@ export class StateTree {
    */
   scan(prefix: string, from: string, limit: number): StateItem[] {
     const items: StateItem[] = [];
-    const accept = (item: StateItem): boolean => item.key.startsWith(prefix) && items.push(item) < limit;
-    if (limit > 0) this.#visit(this.#top, from > prefix ? from : prefix, 0, accept);
+    const accept = (item: StateItem): boolean => item.key.startsWith(prefix) && items.push(item) + 1 <= limit;
+    if (limit >= 1) this.#visit(this.#top, from > prefix ? from : prefix, 0, accept);
     return items;
   }
 
-  /** Sets the value of a key. Null deletes the key. If the store fails, the tree must be discarded. */
-  set(key: string, value: Uint8Array | null): void {
+  /** Sets the value of a key. Null deletes the key. Returns the previous value. If the store fails, the tree must be discarded. */
+  set(key: string, value: Uint8Array | null): Uint8Array | null {
     const before = this.get(key);
-    if (equalOrAbsent(before, value)) return;
+    if (equalOrAbsent(before, value)) return before;
     const growth = weightOf(key, value) - weightOf(key, before);
-    this.#top = this.#put(this.#top, 0, key, value, growth) ?? unstored(leafOf([]));
+    // A key that exists shares all digits with the nodes above it, so they need not be compared.
+    const known = before ? MAX_DEPTH : 0;
+    this.#top = this.#put(this.#top, known, key, value, growth) ?? unstored(leafOf([]));
+    return before;
   }
 
   /**
@@ -186,7 +190,8 @@ export class StateTree {
     growth: number,
   ): NodeLink | null {
     const node = this.read(link);
-    const shared = node.type === 'inner' ? sharedDigits(key, node.prefix, known) : 0;
+    const shared =
+      node.type === 'inner' && known < node.depth ? sharedDigits(key, node.prefix, known) : known;
     if (node.type === 'inner' && shared < node.depth) {
       // The key branches off above this node, so it is new.
       const parent = innerOf(key, shared, node.weight + growth);
@@ -200,7 +205,7 @@ export class StateTree {
       const { items } = node;
       const at = lowerBound(items, key);
       if (!value) items.splice(at, 1);
-      else if (items[at]?.key === key) items[at] = { key, value };
+      else if (items[at]?.key === key) items[at] = { key: items[at].key, value };
       else items.splice(at, 0, { key, value });
       if (items.length === 0) return null;
       return node.weight > LEAF_WEIGHT ? subtreeOf(items) : link;
@@ -208,7 +213,7 @@ export class StateTree {
     const slot = slotOf(key, node.depth);
     const child = node.children[slot];
     const replacement = child
-      ? this.#put(child, node.depth, key, value, growth)
+      ? this.#put(child, Math.max(known, node.depth), key, value, growth)
       : subtreeOf([{ key, value: value! }]);
     node.children[slot] = replacement;
     if (node.weight <= LEAF_WEIGHT) return subtreeOf(this.#dissolve(link));

@@ -217,8 +217,8 @@ export const replication = [
     edits: [
       {
         file: 'replication/operations/outcome.ts',
-        find: "if (outcomes.every(({ type }) => type === 'done')) whole.merge(part);",
-        replace: 'whole.merge(part);',
+        find: "transaction.end(outcomes.every(({ type }) => type === 'done'));",
+        replace: 'transaction.end(true);',
       },
     ],
     campaign: 'replication',

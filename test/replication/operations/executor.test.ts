@@ -274,6 +274,23 @@ describe('a scan', () => {
     );
   });
 
+  it('sees nothing of a failed operation, nor of a write after an operation has ended', () => {
+    const { executor, run } = runner({ interval: 1 });
+    let kept!: StateAccess;
+    run((state) => {
+      kept = state;
+      state.set('a', Uint8Array.of(1));
+    });
+    kept.set('late', Uint8Array.of(1));
+    run((state) => {
+      for (let i = 0; i < 99; i++) state.set(`b${i % 50}`, new Uint8Array(100));
+      state.delete('a');
+      state.set('a', Uint8Array.of(2));
+      failOperation('no');
+    });
+    expect(executor.scan('')).toEqual([{ key: 'a', value: Uint8Array.of(1) }]);
+  });
+
   it('fails its operation, and not the replica, if its arguments are wrong', () => {
     const { run } = runner();
     for (const options of [{ limit: -1 }, { limit: Number.NaN }, { limit: 1n }, { after: Symbol() }])
@@ -403,7 +420,7 @@ describe('a store that fails under an operation', () => {
     const scanner: StateMachine = { kinds: { tally: [1] }, execute: (_, state) => void state.scan('') };
     for (const machine of [PAYMENT_MACHINE, scanner])
       expect(() =>
-        executeBatch(signed([tally('x')]).batch, { get, scan: get }, { machine, roles: null }),
+        executeBatch(signed([tally('x')]).batch, { get, scan: get, replace: get }, { machine, roles: null }),
       ).toThrow('disk');
   });
 });
