@@ -10,6 +10,7 @@ import { disclosure } from './mutations/disclosure.mjs';
 import { dispersal } from './mutations/dispersal.mjs';
 import { dkg } from './mutations/dkg.mjs';
 import { drafts } from './mutations/drafts.mjs';
+import { durability } from './mutations/durability.mjs';
 import { engines } from './mutations/engines.mjs';
 import { evidence } from './mutations/evidence.mjs';
 import { finalization } from './mutations/finalization.mjs';
@@ -71,4 +72,5 @@ export const mutations = [
   ...admission,
   ...submissions,
   ...logReconfiguration,
+  ...durability,
 ];

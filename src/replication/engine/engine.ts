@@ -166,9 +166,10 @@ export type EngineInput =
   /**
    * Proposes a payload of 1 to {@link MAX_PAYLOAD} bytes. Ignored while `status.accepts` is false. After a
    * leader change the payload may be lost, or still be committed by a later leader, so the operations log
-   * must detect duplicates.
+   * must detect duplicates. `more` promises that another payload follows at once if the engine accepts it, so
+   * that an engine may order both together.
    */
-  | { readonly type: 'propose'; readonly payload: Uint8Array }
+  | { readonly type: 'propose'; readonly payload: Uint8Array; readonly more?: boolean }
   /**
    * Reports the leader's progress on the pending operations. `operation` is an opaque token that changes
    * whenever the leader has served them acceptably, or null if none is pending. An engine that monitors its

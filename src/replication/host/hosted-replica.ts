@@ -75,7 +75,10 @@ export interface HostedReplicaOptions
 
 /** An event for a {@link HostedReplica}. */
 export type HostInput =
-  | Exclude<ReplicaInput, { readonly type: 'answer' | 'message' | 'nonce-ordered' | 'start' | 'submit' }>
+  | Exclude<
+      ReplicaInput,
+      { readonly type: 'answer' | 'drained' | 'message' | 'nonce-ordered' | 'start' | 'submit' }
+    >
   /** Starts the replica, once and before any other input. */
   | { readonly type: 'start' }
   /** Untrusted bytes from replica `from` of the manifest with this id, by default the one in force. */
@@ -529,6 +532,7 @@ export class HostedReplica {
       this.#stepReplica({ type: 'nonce-ordered', index: this.#executor.applied });
     this.#hasNonce = false;
     this.#client.flush(this.#replica.status.abstains);
+    this.#stepReplica({ type: 'drained' });
     if (this.#shouldCompact)
       this.#log.replace({
         replica: this.#replica.compact(),
@@ -553,7 +557,7 @@ export class HostedReplica {
   }
 
   #stepReplica(input: ReplicaInput): void {
-    const { persist, mustSync, send, timers, output } = this.#replica.step(input);
+    const { persist, mustSync, send, timers, output } = this.#replica.step(input, input.type !== 'drained');
     this.#log.add('replica', persist);
     if (mustSync) this.#log.requireSync();
     for (const { to, bytes } of send) this.#send(to, bytes);

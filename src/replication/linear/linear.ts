@@ -188,7 +188,8 @@ class LinearEngine implements Engine {
       misused(input, 'start must be the first input, and come only once');
     this.#isStarted = true;
     this.#dispatch(input);
-    while (this.#advance());
+    const awaitsMore = input.type === 'propose' && input.more && this.status.accepts;
+    if (!awaitsMore) while (this.#advance());
     this.#announce();
     if (input.type === 'start') this.#onHeartbeat();
     return this.context.outbox.take();

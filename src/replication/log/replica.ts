@@ -53,6 +53,8 @@ export type ReplicaInput =
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A batch of this replica's own bank. Its result appears in an `executed` output. */
   | { readonly type: 'submit'; readonly batch: SignedBatch }
+  /** Ends a group of inputs that were passed with `more`. */
+  | { readonly type: 'drained' }
   /** A timer has expired. */
   | { readonly type: 'timer'; readonly id: string }
   /** The result of `Executor.perform` for the oldest unanswered `task` output. */
@@ -238,11 +240,13 @@ export class Replica {
 
   /**
    * Handles one input and returns its effects. No message of up to f peers can make it throw.
+   * @param more whether further inputs follow at once, the last of them `drained`. Proposals wait for it, so that
+   * batches which arrive together are ordered together.
    * @throws `EngineError` `STATE_DIVERGED`
    */
-  step(input: ReplicaInput): LoggedEffects<ReplicaOutput> {
+  step(input: ReplicaInput, more = false): LoggedEffects<ReplicaOutput> {
     this.#dispatch(input);
-    this.#propose();
+    if (!more) this.#propose();
     this.#reportProgress();
     return this.#outbox.take();
   }
@@ -265,6 +269,8 @@ export class Replica {
         return;
       case 'submit':
         this.#admission.onSubmitted(input.batch);
+        return;
+      case 'drained':
         return;
       case 'timer':
         this.#onTimer(input.id);
@@ -458,7 +464,8 @@ export class Replica {
     ) {
       const { last, committed } = this.#engine.status;
       if (this.#admission.ready < BATCH_SIZE && last > committed) return;
-      this.#stepEngine({ type: 'propose', payload: this.#admission.takeEntry() });
+      const payload = this.#admission.takeEntry();
+      this.#stepEngine({ type: 'propose', payload, more: this.#admission.ready >= BATCH_SIZE });
     }
   }
 

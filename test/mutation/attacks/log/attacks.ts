@@ -3,6 +3,7 @@ import { AssertionError } from 'node:assert';
 import type { Attacks } from '../attack.js';
 import { ADMISSION_RULES } from './admission.js';
 import { ALLOWANCE_RULES } from './allowances.js';
+import { DURABILITY_RULES } from './durability.js';
 import { MONITORING_RULES } from './monitoring.js';
 import { RECONFIGURATION_RULES } from './reconfiguration.js';
 import { SUBMISSION_RULES } from './submissions.js';
@@ -14,6 +15,7 @@ export const LOG_RULES = {
   'state transfer': TRANSFER_RULES,
   submissions: SUBMISSION_RULES,
   reconfiguration: RECONFIGURATION_RULES,
+  durability: DURABILITY_RULES,
   monitoring: MONITORING_RULES,
   'the allowances of the engines': ALLOWANCE_RULES,
 };
