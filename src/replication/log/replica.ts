@@ -68,7 +68,7 @@ export type ReplicaInput =
  */
 export type ReplicaOutput =
   /**
-   * A task for the executor. The host performs it once this step's `persist` is durable, and passes back an
+   * A task for the executor. The host performs it once this step's `persist` is written, and passes back an
    * `answer`.
    */
   | { readonly type: 'task'; readonly task: ExecutorTask }
@@ -129,8 +129,8 @@ export interface ReplicaStatus extends EngineStatus {
  */
 export const MAX_UNEXECUTED = 64;
 /**
- * The minimum number of entries between two integrity checks of the store. Under load every entry ends in a
- * checkpoint, and checking after each would take half of the running time.
+ * The minimum number of entries between two integrity checks of the store. A check follows a stable checkpoint,
+ * and would take most of the running time if every entry ended in one.
  */
 const INSPECTION_INTERVAL = 12;
 const TICK_TIMER = 'log/tick';

@@ -18,8 +18,8 @@ import type { WithPayload } from './wal.js';
 const TICKS_BEFORE_TRANSFER = 3;
 
 /**
- * Under load, only one checkpoint in this many is signed at once, and the others are deferred. Every entry
- * then ends in a checkpoint, so signing each would account for a third of all signatures.
+ * While every entry ends in a checkpoint, as with a short interval, only one in this many is signed at once and
+ * the others are deferred. Signing each would account for a third of all signatures.
  */
 const STRIDE = 8;
 

@@ -7,7 +7,7 @@
  * - A backup that times out complains first, and keeps voting until f + 1 replicas complain.
  * - The pre-prepare is the primary's prepare, so a certificate is a quorum of signatures on one statement.
  * - A quorum of commits from any view decides an index, even at a replica that has not prepared it.
- * - Under load only every eighth checkpoint is signed at once.
+ * - Of checkpoints at consecutive indexes, only every eighth is signed at once.
  * - Timeouts double every f + 1 failed views, not with each.
  * - The optimizations of §5 are left out: MACs, tentative execution and read-only requests.
  *

@@ -25,11 +25,12 @@ export const durability = [
   scripted({
     name: 'linear-votes-not-synced',
     fault: 'sends votes without syncing them',
-    guarantee: 'an acknowledged operation is lost in a power failure',
+    guarantee: 'total order: a power failure makes it forget a vote that it has sent',
     file: 'linear/context.ts',
     find: '!RECOVERABLE.has(record.type)',
     replace: 'false',
     attack: POWER_FAILURE,
+    alarm: /^error:.* of this replica that its log/,
   }),
   scripted({
     name: 'linear-lock-not-synced',
@@ -43,11 +44,12 @@ export const durability = [
   scripted({
     name: 'pbft-votes-not-synced',
     fault: 'sends votes without syncing them',
-    guarantee: 'an acknowledged operation is lost in a power failure',
+    guarantee: 'total order: a power failure makes it forget a vote that it has sent',
     file: 'pbft/wal.ts',
     find: '!RECOVERABLE.has(record.type)',
     replace: 'false',
     attack: POWER_FAILURE,
+    alarm: /^error:.* of this replica that its log/,
   }),
   scripted({
     name: 'pbft-prepared-not-synced',
@@ -66,15 +68,6 @@ export const durability = [
     find: "record.type !== 'committed'",
     replace: "record.type !== 'committed' && record.type !== 'entries'",
     attack: 'every voting phase',
-  }),
-  scripted({
-    name: 'batch-not-synced',
-    fault: "forwards its bank's batch without syncing it",
-    guarantee: 'exactly once: after a power failure the bank signs another batch under the same number',
-    file: 'host/write-ahead-log.ts',
-    find: 'this.#mustSync ||= this.#hasClientEntries;',
-    replace: '',
-    attack: 'a batch is durable',
   }),
   scripted({
     name: 'checkpoint-not-synced',

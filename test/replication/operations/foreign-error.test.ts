@@ -9,8 +9,8 @@ function outcomeAfter(thrown: unknown) {
   };
   const operations = [completeOperation({ kind: 'any', payload: new Uint8Array(0) })];
   const batch = { bank: 0, number: 1, atomic: true, operations } as unknown as OperationBatch;
-  const state = { get: () => null, scan: () => [] };
-  return executeBatch(batch, state, { machine: { kinds: { any: [1] }, execute }, roles: null }).outcomes[0];
+  const state = { get: () => null, scan: () => [], replace: () => null };
+  return executeBatch(batch, state, { machine: { kinds: { any: [1] }, execute }, roles: null })[0];
 }
 
 it('a failure keeps its reason if the state machine imports another copy of the package', () => {

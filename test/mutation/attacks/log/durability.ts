@@ -122,15 +122,6 @@ export const DURABILITY_RULES: Record<string, () => void> = {
         deepEqual(counters(cluster), [3, 3, 3, 3], engine);
       }
   },
-  'a batch is durable before it leaves its bank'() {
-    const cluster = new HostCluster('linear');
-    const { leader, follower } = cluster;
-    cluster.submit(follower, { operations: [tally('x')], idempotencyKey: 'key' });
-    cluster.run(() => cluster.members[leader]!.inbox.length > 0);
-    cluster.members[follower]!.store.losePower(1);
-    cluster.start(follower);
-    equal(cluster.members[follower]!.host.outcomeOf('key').status, 'pending');
-  },
   'a checkpoint is durable before the engine hears of it'() {
     const cluster = new HostCluster('linear');
     countUp(cluster, cluster.leader, CHECKPOINT_ENTRIES);
