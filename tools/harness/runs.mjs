@@ -400,6 +400,8 @@ export async function replay(testbed, options) {
     'reconfiguration',
     'provenRows',
     'oprf',
+    'runs',
+    'undecidedViews',
   ].filter((part) => scenario[part]);
   if (left.length > 0) testbed.log(`NOT replayed: ${left.join(', ')}`);
   const scaled = (trigger) =>

@@ -63,11 +63,16 @@ export const variantOf = ({ oprf: guessing, statistics, provenRows, absence = 'v
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {
-  const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
-  const scenario = isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+  const scenario = drawWithoutRuns(seed);
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
+}
+
+/** Draws the scenario of a seed as it is before runs are added. */
+export function drawWithoutRuns(seed: number): Scenario {
+  const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
+  return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
 }
 
 /** Draws a scenario under the `shared` profile, with one of these numbers of banks. */

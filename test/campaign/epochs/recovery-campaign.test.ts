@@ -6,7 +6,7 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { guaranteeOf } from '../shrink.js';
 import { calm } from './calm-scenario.js';
-import { drawScenario } from './draw-scenario.js';
+import { drawScenario, drawWithoutRuns } from './draw-scenario.js';
 import { EpochCampaign, type EpochVerdict } from './run.js';
 import { honestOf, type Scenario } from './scenario.js';
 
@@ -146,7 +146,7 @@ describe('another manifest', () => {
 
 describe('the invariant checker raises no false alarm', () => {
   it('when a bank that lost its disk crashes in the step that ends its recovery', () => {
-    expect(campaign.run(drawScenario(1915))).toMatchObject({ violations: [], lost: 1 });
+    expect(campaign.run(drawWithoutRuns(1915))).toMatchObject({ violations: [], lost: 1 });
   });
 
   it('when the only holder of a key is an input and then goes down', () => {

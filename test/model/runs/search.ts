@@ -20,7 +20,7 @@ export interface RunRules {
   readonly keeps: 'committed' | 'voted' | 'last';
 }
 
-export const RUN_RULES: RunRules = {
+const RUN_RULES: RunRules = {
   attestsOwnRunOnly: true,
   checksRunsOfInputs: true,
   commitsInEachRun: true,
