@@ -176,15 +176,15 @@ export function runReconfiguration(
 
   /**
    * Consents to the next manifest when its time has come. A replica that has missed a whole manifest is reopened
-   * under the latest one, and so is sometimes one that has only missed the end of its own.
+   * under the latest one, and an impatient operator also reopens one that has only missed the end of its own.
    */
-  function operate(node: number, member: MemberNode, lateMs: number, chance: Random): void {
-    world.after(OPERATOR_MS, () => operate(node, member, lateMs, chance));
+  function operate(node: number, member: MemberNode, lateMs: number, isImpatient: boolean): void {
+    world.after(OPERATOR_MS, () => operate(node, member, lateMs, isImpatient));
     if (world.isDown(node) || member.replica.isStopped) return;
     const running = [...honest.values()].filter(({ replica }) => !replica.status.joining);
     const latest = Math.max(...running.map(({ position }) => position));
     const missed = latest - member.position;
-    if (manifests[latest]?.nodes.includes(node) && (missed > 1 || (missed === 1 && chance.chance(0.1))))
+    if (manifests[latest]?.nodes.includes(node) && (missed > 1 || (missed === 1 && isImpatient)))
       world.inject(node, member.reopen(latest));
     else if (member.position < last && world.now >= scenario.manifests![member.position]!.atMs + lateMs)
       world.inject(node, member.consent());
@@ -192,7 +192,8 @@ export function runReconfiguration(
   for (const [node, member] of honest) {
     const chance = random.fork(`operator/${node}`);
     const lateMs = chance.int(chance.pick([1, 1000, 10_000]));
-    world.after(1 + chance.int(OPERATOR_MS), () => operate(node, member, lateMs, chance));
+    const isImpatient = chance.chance(0.25);
+    world.after(1 + chance.int(OPERATOR_MS), () => operate(node, member, lateMs, isImpatient));
   }
 
   const members = [...honest].filter(([node]) => manifests[last]!.nodes.includes(node));

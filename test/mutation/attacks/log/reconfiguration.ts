@@ -2,6 +2,9 @@ import { deepEqual, equal, match, ok, throws } from 'node:assert/strict';
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
 import { Reconfigurer, successorFault } from '../../../../src/replication/host/reconfiguration.js';
+import { type CertifiedBlock, Chain } from '../../../../src/replication/linear/block.js';
+import { LinearCheckpoints } from '../../../../src/replication/linear/checkpoints.js';
+import { LinearContext, votersOf } from '../../../../src/replication/linear/context.js';
 import {
   consentOperation,
   type LogConfiguration,
@@ -9,6 +12,7 @@ import {
 import { raft } from '../../../../src/replication/raft/raft.js';
 import { type AuditAnchor, anchorCodec } from '../../../../src/replication/state/layout.js';
 import { tally } from '../../../../src/sim/replication/payments.js';
+import { simulatedKeys, simulatedVote } from '../../../campaign/replication/linear/keys.js';
 import {
   AUTHENTICATORS,
   CONSORTIUM,
@@ -151,6 +155,26 @@ export const RECONFIGURATION_RULES: Readonly<Record<string, () => void>> = {
     equal(reconfigurer.restart, null);
     seen.confirmed = 10;
     deepEqual(reconfigurer.restart, { earlier: [finalOf(0)], setup: reconfigurer.successor!.setup });
+  },
+
+  'the linear engine signs the final checkpoint even after another one in its block'() {
+    const { manifest, bls } = simulatedKeys(4);
+    const signedDigests: Uint8Array[] = [];
+    const sign = (digest: Uint8Array): Uint8Array => {
+      signedDigests.push(digest);
+      return simulatedVote(AUTHENTICATORS[1]!, digest);
+    };
+    const settings = { timeout: 2, heartbeat: 1, votes: 'leader', payloads: 3, gather: 0, kept: 0 } as const;
+    const chain = new Chain();
+    chain.add({
+      block: { view: 0, first: 1, payloads: [REQUEST, REQUEST, REQUEST] },
+    } as unknown as CertifiedBlock);
+    const checkpoints = new LinearCheckpoints(
+      new LinearContext(1, votersOf(manifest), bls, sign, settings),
+      chain,
+    );
+    for (const index of [1, 2, 3]) checkpoints.onLocalCheckpoint(index, idOf(index), 0, index === 3);
+    equal(signedDigests.length, 2);
   },
 
   'a refused consent is submitted again'() {
