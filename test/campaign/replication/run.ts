@@ -11,6 +11,7 @@ import { simulatedAuthenticators } from './authenticators.js';
 import { Caller } from './caller.js';
 import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
 import { History } from './history.js';
+import { exceptHostFrames } from './reconfiguration/nodes.js';
 import type { CampaignContext, CampaignEngine } from './scenario.js';
 import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
 import { ServiceChecker } from './service-checker.js';
@@ -185,7 +186,10 @@ export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): M
       );
   const names = Object.keys(known).filter((name) => adversaries.includes(name));
   return new Map(
-    names.map((name) => [name, known[name]!({ ...context, random: context.random.fork(name) })]),
+    names.map((name) => [
+      name,
+      exceptHostFrames(known[name]!({ ...context, random: context.random.fork(name) })),
+    ]),
   );
 }
 

@@ -15,14 +15,7 @@ import { behaviorsOf, LIVENESS_TIMEOUT_MS, type ReplicationVerdict } from '../ru
 import { type CampaignEngine, type ReplicationScenario, replicationNetworkOf } from '../scenario.js';
 import { StoreOperator } from '../store-loss.js';
 import { ManifestChecker } from './checker.js';
-import {
-  ByzantineCore,
-  ByzantineMember,
-  exceptHostFrames,
-  falseFinals,
-  MemberNode,
-  type SimulatedManifest,
-} from './nodes.js';
+import { ByzantineCore, ByzantineMember, falseFinals, MemberNode, type SimulatedManifest } from './nodes.js';
 import type { ReconfiguringScenario } from './scenario.js';
 
 /** The result of a run with several manifests. */
@@ -137,7 +130,7 @@ export function runReconfiguration(
       const known = (): (AuditAnchor | null)[] =>
         cores.slice(0, position).map((core) => anchorOf(core.store));
       const behaviors = new Map([
-        ...[...behaviorsOf(engine, context)].map(([name, each]) => [name, exceptHostFrames(each)] as const),
+        ...behaviorsOf(engine, context),
         ['false-finals', falseFinals(configuration, known, chance)],
       ]);
       if ([...behaviors.values()].some(({ twin }) => twin)) twins[position]!.add(setup.index);
