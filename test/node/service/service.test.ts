@@ -275,13 +275,17 @@ describe('nodes in service', () => {
     await world.start('ab', { log: 'new', until: 0 });
     await world.said('ab', 'waiting');
     const { now } = Date;
-    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
+    vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
     await world.said('ab', 'records unreadable');
-    clock.mockRestore();
+    const exportNow = (bank: string, value: string): void => {
+      const file = world.write(`${bank}/data.csv`, `k,v\n1,${value}\n`);
+      utimesSync(file, Date.now() / 1000, Date.now() / 1000);
+    };
+    for (const bank of 'ab') exportNow(bank, 'earlier');
     await until(() =>
       [...world.nodes.values()].every(({ service }) => !service.monitor.status().notReadyReason),
     );
-    for (const bank of 'abc') world.write(`${bank}/data.csv`, 'k,v\n1,later\n');
+    for (const bank of 'abc') exportNow(bank, 'later');
     await world.start('c', { log: 'new' });
     await world.sealed('abc', 0);
     expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,later\n');
