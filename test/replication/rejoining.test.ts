@@ -61,9 +61,9 @@ describe('a replica with an empty store', () => {
   const UNKNOWN = Uint8Array.of(3, 2);
   const KNOWN = Uint8Array.of(3, 3);
 
-  function asking() {
+  function asking(replicas = 4, quorum = 3) {
     const started: string[] = [];
-    const firstStart = new FirstStart({ index: 0, replicas: 4, quorum: 3 }, true, {
+    const firstStart = new FirstStart({ index: 0, replicas, quorum }, true, {
       send() {},
       timer() {},
       hasCommitted: () => false,
@@ -82,6 +82,17 @@ describe('a replica with an empty store', () => {
     expect(started).toEqual([]);
     firstStart.intercept(3, truth);
     expect(started).toEqual([log]);
+  });
+
+  it.each([
+    [5, 4],
+    [8, 6],
+  ])('starts once all of %i replicas have answered, however their answers are split', (replicas, quorum) => {
+    for (let known = 0; known < replicas; known++) {
+      const { firstStart, started } = asking(replicas, quorum);
+      for (let peer = 1; peer < replicas; peer++) firstStart.intercept(peer, peer <= known ? KNOWN : UNKNOWN);
+      expect(started).toEqual([known > replicas - quorum ? 'lost' : 'new']);
+    }
   });
 
   it('holds at most a mebibyte of each peer until it starts', () => {

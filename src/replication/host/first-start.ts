@@ -123,7 +123,10 @@ export class FirstStart {
     const { replicas, quorum } = this.replica;
     const known = [...this.#answers.values()].filter((knows) => knows).length;
     // As many peers as two quorums share include an honest one.
-    const isLost = known >= 2 * quorum - replicas;
+    const hasHonestWitness = known >= 2 * quorum - replicas;
+    // More peers than a quorum leaves out include one too, and the rest can then never make this replica new.
+    const isNewRuledOut = quorum < replicas && known > replicas - quorum;
+    const isLost = hasHonestWitness || isNewRuledOut;
     if (!isLost && 1 + this.#answers.size - known < quorum) return;
     this.#answers = null;
     this.#hasSeenAll = !isLost;
