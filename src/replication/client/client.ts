@@ -317,6 +317,13 @@ export class Client {
     this.#send(batch);
   }
 
+  /** Withdraws every open batch that has operations, so that no later run sends it. Returns whether there was any. */
+  withdrawAll(reason: string): boolean {
+    const batches = [...this.#open.values()].filter(({ signed }) => signed.batch.operations.length > 0);
+    for (const batch of batches) this.#withdraw(batch, reason);
+    return batches.length > 0;
+  }
+
   /**
    * Replaces a batch that is no longer admissible, for example after a change of roles, by an empty one. Its
    * callers still wait, because a copy in transit may be executed first.

@@ -496,10 +496,17 @@ export class HostedReplica {
     // Pending tasks may still find that a batch was executed.
     if (successor.setup || !this.finalCheckpoint || this.hasWork) return;
     this.#answer(this.#successorTicket, []);
-    const { configuration, index } = this.options;
-    if (successor.banks.includes(configuration!.banks[index]!)) return;
+    if (!this.#isRemoved) return;
     for (const ticket of this.#tickets)
       this.#reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: 'removed' }));
+  }
+
+  /** Whether the log is closed for a successor that does not have this bank. */
+  get #isRemoved(): boolean {
+    const { successor, isJoining } = this.#reconfigurer;
+    if (!successor || isJoining || !equalOrAbsent(this.#executor.successor, successor.id)) return false;
+    const { configuration, index } = this.options;
+    return !successor.banks.includes(configuration!.banks[index]!);
   }
 
   #send(to: number, bytes: Uint8Array): void {
@@ -533,6 +540,8 @@ export class HostedReplica {
     this.#hasNonce = false;
     this.#client.flush(this.#replica.status.abstains);
     this.#stepReplica({ type: 'drained' });
+    // Callers are told that these batches never run, which must hold even if the bank is added again.
+    if (this.#isRemoved && this.#client.withdrawAll('removed')) this.#log.requireSync();
     if (this.#shouldCompact)
       this.#log.replace({
         replica: this.#replica.compact(),

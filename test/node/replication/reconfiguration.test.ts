@@ -22,8 +22,11 @@ import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 
 const suite = defaultSuite(await loadBls());
-/** The second manifest adds a bank in front of the others, and the third removes one. Each has new keys. */
-const MEMBERS = ['abcd', 'eabcd', 'eacd'];
+/**
+ * The second manifest adds a bank in front of the others, the third removes one, and the fourth takes that one
+ * back. Each has new keys.
+ */
+const MEMBERS = ['abcd', 'eabcd', 'eacd', 'eabcd'];
 const consortia = MEMBERS.map((ids, i) =>
   createConsortium({ name: 'x', ids: [...ids], faults: maxFaults(ids.length), suite, random: new Random(i) }),
 );
@@ -45,7 +48,7 @@ const COUNT = [{ kind: 'count', payload: utf8('') }];
 const counted = (count: number) => [{ type: 'done', value: Uint8Array.of(count) }];
 
 describe.each(ENGINE_NAMES)(
-  'a log on %s that passes through three manifests',
+  'a log on %s that passes through four manifests',
   { timeout: 120_000 },
   (engine) => {
     const links = manifests.map(({ size }) => localTransports(size));
@@ -156,6 +159,13 @@ describe.each(ENGINE_NAMES)(
       ];
       const { stdout } = await concordat(folder.path, 'verify', folder.write('audit.json', late), ...flags);
       expect(JSON.parse(stdout)).toMatchObject({ valid: true, whole: true, exporter: 'a' });
+    });
+
+    it('does not execute the refused submissions of a removed bank when it returns with its store', async () => {
+      await hosts.b!.close();
+      await Promise.all([...'acde'].map((bank) => move(bank, 3)));
+      await open('b', 3, 'existing');
+      expect(await hosts.b!.submit(COUNT)).toEqual(counted(1));
     });
   },
 );
