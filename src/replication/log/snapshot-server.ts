@@ -7,6 +7,11 @@ type SnapshotRequest = Extract<LogMessage, { readonly type: 'ask' }>;
 
 /** The requests and bytes that one peer is served per tick. The bytes may be exceeded by one response. */
 export const SNAPSHOT_ALLOWANCES = { reads: 32, bytes: 8 << 20 };
+/**
+ * The tree nodes that the store may load for one peer per tick. A bank can choose keys that make paths hundreds of
+ * nodes long, so one request may need several times as many. The excess is carried over to the following ticks.
+ */
+export const NODES_PER_TICK = 8192;
 /** The most entries by which a pinned checkpoint may trail the stable one. */
 const MAX_BEHIND = 100_000;
 /** A pin ends once its reader has read nothing new for this many ticks. */
@@ -36,6 +41,8 @@ export class SnapshotServer {
   /** The latest request of each peer that has to wait for the store or for the next tick. */
   readonly #deferred = new Map<number, SnapshotRequest>();
   readonly #allowances = new Allowances(SNAPSHOT_ALLOWANCES);
+  /** The nodes that were loaded for each peer, less {@link NODES_PER_TICK} for each tick since. */
+  readonly #loadedNodes = new Map<number, number>();
 
   constructor(private readonly effects: Pick<LogEffects, 'task' | 'send'>) {}
 
@@ -64,6 +71,8 @@ export class SnapshotServer {
   /** Renews the allowances, and lets the pins of idle readers run out. */
   tick(): void {
     this.#allowances.renew();
+    for (const [peer, nodes] of this.#loadedNodes)
+      this.#loadedNodes.set(peer, Math.max(0, nodes - NODES_PER_TICK));
     for (const reader of this.#readers.values()) reader.ticksLeft--;
     for (const peer of [...this.#deferred.keys()]) this.#serve(peer);
   }
@@ -81,6 +90,8 @@ export class SnapshotServer {
   #serve(peer: number): void {
     const request = this.#deferred.get(peer);
     if (!request || this.#reading.has(peer)) return;
+    const loadedNodes = this.#loadedNodes.get(peer) ?? 0;
+    if (loadedNodes >= NODES_PER_TICK) return;
     if (this.#allowances.isExhausted(peer, 'bytes') || !this.#allowances.spend(peer, 'reads')) return;
     this.#deferred.delete(peer);
     const { requestId, index, positions } = request;
@@ -93,6 +104,7 @@ export class SnapshotServer {
     if (index > (this.#readers.get(peer)?.index ?? 0))
       this.#readers.set(peer, { index, served: new Set(), ticksLeft: PIN_TICKS });
     this.#reading.set(peer, request);
+    this.#loadedNodes.set(peer, loadedNodes + countPathNodes(positions));
     this.effects.task({ type: 'read', to: peer, requestId, index, positions });
   }
 
@@ -104,4 +116,17 @@ export class SnapshotServer {
     reader.served.add(digest);
     reader.ticksLeft = PIN_TICKS;
   }
+}
+
+/** Returns the number of distinct nodes on the paths from the root to these positions. */
+function countPathNodes(positions: readonly string[]): number {
+  let nodes = 1;
+  let previous = '';
+  for (const position of positions.toSorted()) {
+    let shared = 0;
+    while (shared < previous.length && previous[shared] === position[shared]) shared++;
+    nodes += position.length - shared;
+    previous = position;
+  }
+  return nodes;
 }

@@ -625,6 +625,14 @@ export const admission = [
       replace: '',
       attack: 'bytes of state',
     },
+    {
+      name: 'path-nodes-unlimited',
+      fault: 'loads any number of nodes on the paths to the requested parts',
+      file: 'log/snapshot-server.ts',
+      find: 'if (loadedNodes >= NODES_PER_TICK) return;',
+      replace: '',
+      attack: 'long paths',
+    },
   ]),
   ...breaking('progress: a slow leader is replaced, and honest ones are not replaced for ever', [
     {

@@ -1,6 +1,7 @@
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import type { Checkpoint } from '../../../../src/replication/engine/engine.js';
 import {
+  NODES_PER_TICK,
   PIN_TICKS,
   SNAPSHOT_ALLOWANCES,
   SnapshotServer,
@@ -226,5 +227,25 @@ export const TRANSFER_RULES: Record<string, () => void> = {
     upload.part = new Uint8Array(SNAPSHOT_ALLOWANCES.bytes / 8);
     for (let i = 0; i < 100; i++) upload.ask(10);
     equal(upload.reads, 8);
+  },
+  'long paths delay the next read of that peer, unless they share their nodes'() {
+    const ticksUntilNextRead = (positionOf: (digits: string) => string): number => {
+      const upload = new Upload();
+      const positions = Array.from({ length: 64 }, (_, i) => positionOf(String(i + 10)));
+      upload.server.onRequest(3, { type: 'ask', requestId: 1, index: 10, positions });
+      equal(upload.ask(10, '0', 2).reads, 2);
+      let ticks = 0;
+      for (upload.ask(10); upload.reads < 3; ticks++) upload.tick();
+      return ticks;
+    };
+    const path = '0'.repeat(NODES_PER_TICK / 16);
+    equal(
+      ticksUntilNextRead((digits) => digits + path),
+      4,
+    );
+    equal(
+      ticksUntilNextRead((digits) => path + digits),
+      0,
+    );
   },
 };
