@@ -160,7 +160,7 @@ async function checkReplication(
   )
     checked.report(
       'directory',
-      `${replicaFile(directory)} is missing: start once with --log new if this bank has never run the replicated log, else with --log lost`,
+      `${replicaFile(directory)} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
     );
   return checked.check('replication.machine', () => loadMachine(file));
 }

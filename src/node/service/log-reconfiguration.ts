@@ -35,6 +35,13 @@ function predecessorsOf({ previous }: ConsortiumConfiguration, config: NodeConfi
   return [...predecessorsOf(previous, config), previous.manifest];
 }
 
+/** Returns whether this bank was removed from the log under an earlier manifest, and has been added again. */
+export function wasReadmitted(consortium: ConsortiumConfiguration, config: NodeConfig): boolean {
+  const wasMember = predecessorsOf(consortium, config).map((manifest) => manifest.indexOf(config.bank) >= 0);
+  const first = wasMember.indexOf(true);
+  return first >= 0 && wasMember.includes(false, first);
+}
+
 /** Returns the setup of a node's replica under a configuration. */
 export function nodeReplicaSetup(
   { config, suite }: LogSetup,

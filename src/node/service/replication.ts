@@ -6,7 +6,7 @@
  * `decisions` of that manifest's store.
  */
 
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
@@ -27,7 +27,7 @@ import { type LogError, systemCode } from '../storage/log-error.js';
 import type { LogState } from '../storage/store.js';
 import type { PeerTransport } from '../transport/types.js';
 import { hasLog, storeFolder } from './config.js';
-import { LogReconfiguration, nodeReplicaSetup } from './log-reconfiguration.js';
+import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { errorFields } from './logger.js';
 import { type ConsortiumConfiguration, epochsWith } from './reconfiguration.js';
 import type { NodeSetup, SessionDependencies } from './types.js';
@@ -49,9 +49,14 @@ export function markReplicaNew(directory: string): void {
   replaceFile(newReplicaMarker(directory), 'The node creates replica.sqlite when it first starts.\n');
 }
 
-/** Returns whether the state folder has a replica's store, or the record that none has run yet. */
-export const hasReplica = (directory: string): boolean =>
-  existsSync(replicaFile(directory)) || existsSync(newReplicaMarker(directory));
+/**
+ * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that was
+ * truncated to nothing is no store, although SQLite would open it as a new database.
+ */
+export function hasReplica(directory: string): boolean {
+  const size = statSync(replicaFile(directory), { throwIfNoEntry: false })?.size ?? 0;
+  return size > 0 || existsSync(newReplicaMarker(directory));
+}
 
 /**
  * Returns the configuration under which a node starts. That is the latest one, unless the node stopped between
@@ -186,12 +191,14 @@ export class NodeReplication implements ReplicationAccess {
     const { directory } = dependencies.config;
     const file = replicaFile(directory);
     const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
+    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
+    const isLost = statedLog === 'lost' || (isNew && wasReadmitted(consortium, setup.config));
     this.#store = await SqliteStore.open(file);
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
       machine,
       ...(isNew && { log: 'new' }),
-      ...(statedLog === 'lost' && { log: 'lost' }),
+      ...(isLost && { log: 'lost' }),
       store: this.#store,
       transport: transports.log,
       onOutput: (output) => {

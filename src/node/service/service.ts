@@ -330,7 +330,7 @@ export class NodeService {
     this.#consortium = consortium;
     this.#eraseShares();
     const from = this.#session!.epoch;
-    if (from < consortium.chain.epoch)
+    if (consortium.manifest.hasTable && from < consortium.chain.epoch)
       this.log.alert('warn', 'epochs skipped', { from, next: consortium.chain.epoch });
     const member = consortium.manifest.indexOf(this.#config.bank) >= 0;
     this.monitor.notice('info', `Another manifest is in force from epoch ${consortium.chain.epoch}.`);

@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Api, COUNTING_MACHINE, hasSqlite } from '../../node/service/ledger-api.js';
 import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build, ROOT } from '../built.js';
@@ -139,5 +140,40 @@ describe('the guide to adding and removing banks, under the private profile', ()
     await expectDone(second);
     expect(folder.json('north/successors/3.manifest.json').banks).toHaveLength(4);
     expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(false);
+  });
+});
+
+describe.skipIf(!hasSqlite)('a consortium with a replicated log and no table', () => {
+  it('removes a bank, and takes it back with new keys and an empty store', { timeout: 300_000 }, async () => {
+    const [http, ...addresses] = await freeAddresses(5);
+    const banks = Object.fromEntries([...'abcd'].map((bank, i) => [bank, addresses[i]]));
+    folder.write('machine.mjs', COUNTING_MACHINE);
+    folder.write('log.json', { name: 'counts', banks, replication: { machine: 'machine.mjs' } });
+    const staying = [...'abc'];
+    const init = 'node init log.json --bank $BANK --exchange log-exchange --kdf-cost 10';
+    await expectDone([...staying.map((bank) => start(init, bank)), start(`${init} --http ${http}`, 'd')]);
+    const run = 'node --config $BANK/node.json';
+    const nodes = staying.map((bank) => start(run, bank));
+
+    /** Starts the node of bank d, submits one operation there, and stops it again. */
+    const submitAtD = async (id: string) => {
+      const node = start(run, 'd');
+      await said([node], 'in service');
+      const { body } = await new Api(`http://${http}`, folder.text('d/token').trim()).count(id);
+      node.child.kill();
+      await node.ended;
+      return body;
+    };
+    expect(await submitAtD('before')).toEqual({ outcomes: [{ type: 'done', value: 1 }] });
+
+    await expectDone(staying.map((bank) => start('node remove-bank d --config $BANK/node.json', bank)));
+    rmSync(folder.at('d'), { recursive: true });
+    const joining = start(`node join --bank d --machine machine.mjs --http ${http} --kdf-cost 10`);
+    await said([joining], 'waiting for');
+    const fingerprint = /fingerprint of d: (\w+)/.exec(joining.output)![1]!;
+    const add = `node add-bank d --config $BANK/node.json --address ${banks.d} --fingerprint ${fingerprint}`;
+    await expectDone([joining, ...staying.map((bank) => start(add, bank))]);
+    expect(await submitAtD('after')).toEqual({ outcomes: [{ type: 'done', value: 2 }] });
+    for (const { output } of nodes) expect(output).not.toContain('epochs skipped');
   });
 });

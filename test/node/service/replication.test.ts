@@ -302,7 +302,9 @@ describe('a node with replication', () => {
       expect(refusal(await world.apis.a!.request('/decisions'))).toBe('404 NOT_FOUND');
       await world.halt();
       world.alter('a/node.json', LOG);
-      expect(await problems({})).toEqual(only(/replica\.sqlite is missing: .*--log new .*--log lost/));
+      expect(await problems({})).toEqual(
+        only(/replica\.sqlite is missing or empty: .*--log new .*--log lost/),
+      );
       await world.start(['a'], { log: 'new' });
       expect((await world.apis.a!.post('/decisions', FEE)).status).toBe(200);
       expect(await problems({})).toEqual([]);
@@ -317,6 +319,8 @@ describe('a node with replication', () => {
     const { setup } = await inspectNode(world.at('a/node.json'), {});
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));
     await expect(service.run()).rejects.toThrow(/replica.sqlite is truncated or damaged: move .* --log lost/);
+    truncateSync(world.at('a/state/replica.sqlite'), 0);
+    expect(await problems({})).toEqual(only(/replica\.sqlite is missing or empty: .*--log lost/));
   });
 
   it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
