@@ -274,6 +274,7 @@ class PbftEngine implements Engine {
     this.#ordering.tick();
     this.#checkpoints.tick(stalled);
     this.#views.tick();
+    this.#timers.tick();
     this.#retransmission.tick(stalled, this.#oldestOperation !== null);
     this.context.outbox.timer(TICK_TIMER, this.context.settings.retransmit);
   }

@@ -14,6 +14,12 @@ type TimedPhase = keyof typeof REASONS;
 
 /** Timeouts grow to at most 1,024 times their setting. */
 const MAX_DOUBLINGS = 10;
+/**
+ * The ticks after a change of the backoff level during which it does not fall. Every entry may end in a
+ * checkpoint, and even a view with too short timeouts orders one entry. Without this pause each such view would
+ * cancel its own failure, and the timeouts would never grow.
+ */
+const HOLD_TICKS = 20;
 /** Longer delays overflow the timers of hosts. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
@@ -30,8 +36,10 @@ interface Wait {
  */
 export class PhaseTimers {
   readonly #waits = new Map<string, Wait>();
-  /** The backoff level: it rises with each view change and falls with each stable checkpoint. */
+  /** The backoff level: it rises with each view change and falls with a stable checkpoint in a lasting view. */
   #failures = 0;
+  /** The number of ticks since the backoff level last changed. */
+  #heldTicks = 0;
   #view: number;
   #stable: number;
 
@@ -52,11 +60,8 @@ export class PhaseTimers {
    */
   set(id: string, phase: TimedPhase | null, subject: number): void {
     const { wal, outbox, settings, committee } = this.context;
-    const { view, stable } = wal;
-    if (view !== this.#view) this.#failures++;
-    if (stable !== this.#stable && this.#failures > 0) this.#failures--;
-    this.#view = view;
-    this.#stable = stable;
+    const { view } = wal;
+    this.#updateBackoff();
     const wait = this.#waits.get(id);
     if (!phase) {
       if (this.#waits.delete(id)) outbox.timer(id, null);
@@ -69,11 +74,28 @@ export class PhaseTimers {
     }
   }
 
+  tick(): void {
+    this.#heldTicks++;
+  }
+
   onExpired(id: string): void {
     const { outbox, primary, isPrimary } = this.context;
     const wait = this.#waits.get(id);
     if (!wait) return;
     wait.hasExpired = true;
     if (!isPrimary) outbox.output({ type: 'suspected', replica: primary, reason: REASONS[wait.phase] });
+  }
+
+  #updateBackoff(): void {
+    const { view, stable } = this.context.wal;
+    if (view !== this.#view) {
+      this.#failures++;
+      this.#heldTicks = 0;
+    } else if (stable !== this.#stable && this.#failures > 0 && this.#heldTicks >= HOLD_TICKS) {
+      this.#failures--;
+      this.#heldTicks = 0;
+    }
+    this.#view = view;
+    this.#stable = stable;
   }
 }

@@ -15,7 +15,7 @@ import {
   viewChangeStatement,
 } from '../../../src/replication/pbft/new-view.js';
 import { digestOf, type PbftCommittee } from '../../../src/replication/pbft/statements.js';
-import { A, B, Cluster, isKind, said, status } from './cluster.js';
+import { A, B, Cluster, isKind, ROOT, said, status } from './cluster.js';
 
 const reportOf = (member: PbftCommittee, view: number, claims: ViewChangeClaims): SignedClaims => ({
   ...claims,
@@ -96,6 +96,28 @@ describe('a view change of PBFT', () => {
     for (const i of [0, 3]) c.step(i, { type: 'timer', id: 'pbft/phase' });
     expect(c.engines[2]!.status).toMatchObject({ view: 2, role: 'leader' });
     expect(c.timers[3]!.get('pbft/request')).toBe(10_000);
+  });
+
+  it('lengthens the timeouts although each view reaches a checkpoint, and shortens them in a view that lasts', () => {
+    const c = new Cluster();
+    const reachCheckpoint = (primary: number, index: number): void => {
+      c.propose(primary, A);
+      for (const i of c.engines.keys()) c.step(i, { type: 'checkpoint', index, root: ROOT });
+      expect(c.engines[3]!.status).toMatchObject({ view: primary, stable: index });
+    };
+    const requestTimeout = () => {
+      for (const operation of [null, ROOT]) c.step(3, { type: 'waiting', operation });
+      return c.timers[3]!.get('pbft/request');
+    };
+    c.tick(20);
+    for (const view of [1, 2]) {
+      c.timeOut(view, 3);
+      reachCheckpoint(view, view);
+    }
+    expect(requestTimeout()).toBe(10_000);
+    c.tick(20);
+    reachCheckpoint(2, 3);
+    expect(requestTimeout()).toBe(5000);
   });
 
   it('is asked for by the timer of the phase that does not end', () => {
