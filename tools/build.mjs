@@ -1,18 +1,19 @@
-// `npm run build`: compiles src/ incrementally into dist/, deletes output whose source is gone, and bundles
-// the playground and the chart library.
+// `npm run build`: compiles src/ incrementally into dist/, deletes output whose source is gone, lists the
+// declarations that the package leaves out, and bundles the playground and the chart library.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, posix, resolve } from 'node:path';
+import { join, posix, resolve, sep } from 'node:path';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** Entries of dist/ that have no source in src/: the compiler's cache, the bundles, and the lock of tests that build. */
+/** Entries of dist/ that have no source in src/: the compiler's cache, the bundles, the list for npm, and the lock of tests that build. */
 const WITHOUT_SOURCE = new Set([
   'build.tsbuildinfo',
   'playground',
   'report/html/chart-library.js',
   '.building',
+  '.npmignore',
 ]);
 
 function hasSource(output) {
@@ -33,6 +34,24 @@ function removeStaleOutput(folder) {
   }
 }
 
+/** Keeps out of the package every declaration file that no entry point imports, directly or indirectly. */
+function ignoreUnreachableDeclarations() {
+  const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  const reachable = new Set(
+    Object.values(exports).flatMap(({ types }) => (types ? [posix.normalize(types)] : [])),
+  );
+  // The loop also visits the files that it adds.
+  for (const file of reachable) {
+    const code = readFileSync(join(ROOT, file), 'utf8').replaceAll(/\/\*\*.*?\*\//gs, '');
+    for (const [, stem] of code.matchAll(/(?:from |import[ (])['"](\.[^'"]+)\.js['"]/g))
+      reachable.add(posix.join(posix.dirname(file), `${stem}.d.ts`));
+  }
+  const unreachable = readdirSync(join(ROOT, 'dist'), { recursive: true })
+    .map((name) => name.replaceAll(sep, '/'))
+    .filter((name) => name.endsWith('.d.ts') && !reachable.has(`dist/${name}`));
+  writeFileSync(join(ROOT, 'dist/.npmignore'), unreachable.map((name) => `/${name}\n`).join(''));
+}
+
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
 const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], {
   cwd: ROOT,
@@ -40,5 +59,6 @@ const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'
 });
 if (status !== 0) process.exit(status ?? 1);
 removeStaleOutput('');
+ignoreUnreachableDeclarations();
 // This import is dynamic because the bundler's script imports from dist/.
 await import('./playground/build.mjs');
