@@ -1,7 +1,7 @@
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { CONSENT_KIND, type LogConfiguration } from '../../../../src/replication/operations/configuration.js';
 import { decodeEntry, encodeEntry } from '../../../../src/replication/operations/entry.js';
-import { type SignedBatch, signBatch } from '../../../../src/replication/operations/operation.js';
+import { batchId, type SignedBatch, signBatch } from '../../../../src/replication/operations/operation.js';
 import type { BatchResult } from '../../../../src/replication/operations/task.js';
 import { ReplicationChecker } from '../../../../src/sim/replication/checker.js';
 
@@ -17,8 +17,13 @@ export class ManifestChecker extends ReplicationChecker {
   closedAt: number | null = null;
   /** The payload of each bank's latest consent, with the number of its batch. */
   readonly #consents = new Map<number, { readonly number: number; readonly payload: string }>();
-  /** The positions of the consents in each entry. */
-  readonly #consentsIn = new Map<number, readonly boolean[]>();
+  /** The entries whose consents have been counted. */
+  readonly #counted = new Set<number>();
+  /**
+   * The ids of the batches that were executed as consents, under any manifest. Another batch under the same number
+   * gets the consent's result.
+   */
+  readonly #consentIds: Set<string>;
 
   constructor(
     private readonly log: ReplicationChecker,
@@ -26,6 +31,7 @@ export class ManifestChecker extends ReplicationChecker {
     private readonly previous: ManifestChecker | undefined,
   ) {
     super();
+    this.#consentIds = previous ? previous.#consentIds : new Set();
   }
 
   override committed(replica: number, index: number, payload: Uint8Array): void {
@@ -39,12 +45,15 @@ export class ManifestChecker extends ReplicationChecker {
       signBatch({ ...batch, bank: this.#node(batch.bank), ...(consents[i] && { operations: [] }) }, UNSIGNED),
     );
     this.log.committed(this.#node(replica), index, batches.length > 0 ? encodeEntry(renamed) : payload);
-    if (this.#consentsIn.has(index)) return;
-    this.#consentsIn.set(index, consents);
+    if (this.#counted.has(index)) return;
+    this.#counted.add(index);
     // A Byzantine bank may sign a consent under a number that it has used, and then the consent does not count.
     const isExecuted = (i: number): boolean => this.log.entryOf(renamed[i]!.batch) === index;
-    for (const signed of batches.filter((_, i) => consents[i] && isExecuted(i)))
+    for (const [i, signed] of batches.entries()) {
+      if (!consents[i] || !isExecuted(i)) continue;
+      this.#consentIds.add(batchId(renamed[i]!.batch));
       if (this.#count(signed)) this.closedAt = index;
+    }
   }
 
   /** Records a consent, and returns whether a quorum now names one successor of this manifest. */
@@ -68,11 +77,11 @@ export class ManifestChecker extends ReplicationChecker {
       return;
     }
     if (index === this.closedAt && !root) this.#alarm(`${node} has no final checkpoint at entry ${index}`);
-    const renamed = results.map((result, i) => ({
-      ...result,
-      bank: this.#node(result.bank),
-      ...(this.#consentsIn.get(index)![i] && result.outcomes && { outcomes: [] }),
-    }));
+    const renamed = results.map((result) => {
+      const bank = this.#node(result.bank);
+      const isConsent = this.#consentIds.has(batchId({ bank, number: result.number }));
+      return { ...result, bank, ...(isConsent && result.outcomes && { outcomes: [] }) };
+    });
     this.log.executed(node, index, renamed, root);
   }
 
