@@ -1,3 +1,4 @@
+import { copyBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
   bytes,
@@ -39,10 +40,12 @@ export interface Operation extends RequiredPermissions {
  */
 export type OperationInput = Pick<Operation, 'kind' | 'payload'> & Partial<Operation>;
 
-/** Fills in the defaults of an operation. */
+/** Fills in the defaults of an operation. It copies the payload, which is signed later, so the caller may reuse its buffer. */
 export function completeOperation(input: OperationInput): Operation {
   const { kind, payload, schema = 1, classification = 'internal', compliance = [], access = null } = input;
-  return { kind, schema, classification, compliance, access, payload };
+  // Anything but bytes is left to the codec, whose error names it.
+  const copy = payload instanceof Uint8Array ? copyBytes(payload) : payload;
+  return { kind, schema, classification, compliance, access, payload: copy };
 }
 
 /**

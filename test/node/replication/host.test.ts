@@ -56,7 +56,7 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
       ),
     );
     for (const name of 'abc') await hosts[1]!.submit([tally(name)]);
-    await vi.waitUntil(() => hosts[1]!.status.stable >= hosts[1]!.status.applied, 60_000);
+    await hosts[1]!.checkpoint();
     audit = hosts[1]!.exportAudit();
   });
   afterAll(() => Promise.all(hosts.map((host) => host.close())));
@@ -121,6 +121,14 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
       /outcome="done"\} 3/,
     ])
       expect(hosts[1]!.metrics()).toMatch(metric);
+  });
+
+  it('execute the payload as it was submitted, although the caller reuses its buffer', async () => {
+    const { kind, payload } = tally('x1');
+    const submitted = hosts[1]!.submit([{ kind, payload }]);
+    payload.set(tally('x2').payload);
+    await submitted;
+    expect(hosts[1]!.state.scan('tally/x').map(({ key }) => key)).toEqual(['tally/x1']);
   });
 
   it('replace a leader that is gone although one bank alone has something to submit', async () => {
