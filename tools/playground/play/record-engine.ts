@@ -80,9 +80,10 @@ export function recordEngine(
         recorder.narrate(now, `${bankName(event.to)} crashes.`);
         recorder.change(now, event.to, { state: 'crashed' });
       }
-      if (event.kind !== 'deliver' || event.sentAt < BEGIN_MS || Math.max(event.from, event.to) >= banks)
-        return;
+      if (event.kind !== 'deliver' || event.sentAt < BEGIN_MS) return;
       const label = labelOf(engine, event.bytes);
+      // The comparison counts submitted batches on their way to the leader apart from the engine's messages.
+      if (label === 'forward' || label === 'relay') return;
       const sentAt = event.sentAt - BEGIN_MS;
       recorder.deliver({ ...event, at: now, sentAt, label });
       if (STEPS[label]) recorder.narrate(sentAt, `“${label}”: ${STEPS[label].meaning}.`);
