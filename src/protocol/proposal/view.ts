@@ -150,6 +150,7 @@ export class View {
     const { context, number, justification } = this;
     // A leader without records can only repropose. Otherwise it stays silent, and the view times out.
     if (!this.leads || (context.isWithdrawn() && !justification?.certificate)) return;
+    if (this.#mayHaveLedOtherRun && !justification?.certificate) return;
     this.#usesRecords = true;
     const { consensus, activeBanks, commitment } = this.parts;
     const proposer = new Proposer(
@@ -162,6 +163,16 @@ export class View {
       commitment(),
     );
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
+  }
+
+  /**
+   * Whether this bank may have led the view with other records before a restart. It would then reveal symbols of
+   * two datasets under one sketch key, and their difference would show a follower which records have changed.
+   */
+  get #mayHaveLedOtherRun(): boolean {
+    const { wal, chain, own } = this.context;
+    const newView = { type: 'open', epoch: chain.epoch, slot: { view: this.number, index: 0 } } as const;
+    return Boolean(wal.signed(newView)) && wal.committedRuns(chain.epoch).some((run) => run !== own.run);
   }
 
   /** Joins the view with the records of a later run, if it had to stay out because its records were withdrawn. */

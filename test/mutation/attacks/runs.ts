@@ -238,7 +238,7 @@ export async function runAttacks(): Promise<Attacks> {
     },
 
     'a host returns to an earlier run after a restart'() {
-      const net = new RunNet(fixture).move(1, [leader]).restartIn(2, [leader]);
+      const net = new RunNet(fixture).move(2, [leader]);
       const refusal = refusalOf(() => net.restartIn(1, [leader]));
       return violation(refusal?.code !== 'WAL_CONFLICT', 'freshness: the bank is back in run 1');
     },
@@ -370,6 +370,25 @@ export async function runAttacks(): Promise<Attacks> {
       const net = new RunNet(fixture, options, farLeader).move(1).run(DELTA);
       const wasAsked = net.packets('sketch').length > 0;
       return [...violation(!wasAsked, 'setup: no symbols were requested'), ...net.move(2).expectSeal(2)];
+    },
+
+    'a leader restarts in its view with a later run'() {
+      const farInBothRuns: Exports = (bank, run) => {
+        const shifted = bank === leader ? Array.from({ length: 200 }, (_, i) => [i, -i - run]) : [];
+        return sampleDataset({ ...Object.fromEntries(shifted), [BALANCE]: run }, 200);
+      };
+      const options = losing(({ message }, now) => message.type === 'sketch' && now < DELTA);
+      const net = new RunNet(fixture, options, farInBothRuns).move(1).run(250);
+      const requestsOf = () => net.sentBy(leader, 'sketch-request').filter(({ view }) => view === 0).length;
+      const before = requestsOf();
+      net.restartIn(2, [leader]).move(2, [first, second, third]);
+      net.post({ from: first, to: leader, message: answerIn(2, first, farInBothRuns) });
+      net.run(DELTA);
+      return [
+        ...violation(before === 0, 'setup: no symbols were requested'),
+        ...violation(requestsOf() > before, 'confidentiality: it reveals two datasets under one sketch key'),
+        ...net.expectSeal(2),
+      ];
     },
 
     'a leader that is proven faulty asks for a sketch'() {

@@ -241,6 +241,21 @@ export const runs = [
     alarm: /^integrity:/,
   },
   {
+    name: 'leads-view-in-two-runs',
+    fault: 'leads a view again after a restart, with the records of a later run',
+    guarantee: 'confidentiality: a follower subtracts two sketches of the leader',
+    edits: [
+      {
+        file: VIEW,
+        find: 'if (this.#mayHaveLedOtherRun && !justification?.certificate) return;',
+        replace: '',
+      },
+    ],
+    campaign: 'runs',
+    attack: 'a leader restarts in its view',
+    alarm: /^confidentiality:/,
+  },
+  {
     name: 'sketch-to-proven-leader',
     fault: 'sends its sketch to a leader that is proven faulty',
     guarantee: 'confidentiality: the leader learns differences for nothing',
