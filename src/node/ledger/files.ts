@@ -34,9 +34,16 @@ export function parseJsonAs<S extends v.GenericSchema>(
   source: string,
 ): v.InferOutput<S> {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text, { abortEarly: true });
-  return parsed.success
-    ? parsed.output
-    : inputError(source, `${v.getDotPath(parsed.issues[0]) ?? 'its form'} is missing or not valid`);
+  return parsed.success ? parsed.output : inputError(source, describeIssue(parsed.issues[0]));
+}
+
+/** Describes a failed validation. Valibot's own message is not used, because it quotes the value. */
+function describeIssue(issue: v.BaseIssue<unknown>): string {
+  if (issue.type === 'parse_json') return 'it is not valid JSON';
+  const member = v.getDotPath(issue) ?? 'the top-level value';
+  if (issue.input === undefined) return `${member} is missing`;
+  if (issue.expected === 'never') return `${member} is not a known member`;
+  return `${member} is not valid${issue.kind === 'schema' ? `: expected ${issue.expected}` : ''}`;
 }
 
 /** Like {@link parseJsonAs}, for a file. */

@@ -4,6 +4,7 @@
  * describe them.
  */
 
+import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
 import { equalBytes, fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
@@ -68,6 +69,8 @@ const MAX_WAIT_MS = 50_000;
 const SCAN_LIMIT = 100;
 /** The most items in one page. With values of the largest size, that is 16 MiB. */
 const MAX_SCAN_LIMIT = 256;
+/** The highest schema version, which an operation encodes in 16 bits. */
+const MAX_SCHEMA = 0xffff;
 const MAY_STILL_RUN =
   'the operations may still be executed: repeat the request with the same Idempotency-Key';
 
@@ -156,15 +159,26 @@ async function readBody<S extends v.GenericSchema>(
   request: IncomingMessage,
   shape: S,
 ): Promise<v.InferOutput<S>> {
-  if (!(Number(request.headers['content-length']) <= MAX_BODY_BYTES))
-    refuse('REQUEST_TOO_LARGE', `a request needs a Content-Length of at most ${MAX_BODY_BYTES}`);
-  let text: string;
-  try {
-    text = new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(await request.toArray()));
-  } catch {
-    refuse('REQUEST_INVALID', 'the body is incomplete, or not UTF-8');
+  const bytes = await receiveBody(request).catch(() => refuse('REQUEST_INVALID', 'the body is incomplete'));
+  if (!bytes) refuse('REQUEST_TOO_LARGE', `the body has more than ${MAX_BODY_BYTES} bytes`);
+  if (!isUtf8(bytes)) refuse('REQUEST_INVALID', 'the body is not UTF-8');
+  return parseJsonAs(shape, new TextDecoder().decode(bytes), 'the request');
+}
+
+/** Receives a body, chunked or not. Returns null as soon as it is known to exceed {@link MAX_BODY_BYTES}. */
+async function receiveBody(request: IncomingMessage): Promise<Buffer | null> {
+  if (Number(request.headers['content-length']) > MAX_BODY_BYTES) return null;
+  const chunks: Buffer[] = [];
+  let size = 0;
+  // Destroying the request would close the connection before the refusal is sent.
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    size += chunk.length;
+    if (size > MAX_BODY_BYTES) break;
+    chunks.push(chunk);
   }
-  return parseJsonAs(shape, text, 'the request');
+  if (size <= MAX_BODY_BYTES) return Buffer.concat(chunks);
+  request.resume(); // Discards the rest.
+  return null;
 }
 
 /**
@@ -216,6 +230,9 @@ const submissionShape = v.strictObject({
 
 function operationOf(given: v.InferOutput<typeof submissionShape>['operations'][number]): OperationInput {
   const { payload, payloadHex, ...rest } = given;
+  const { schema } = rest;
+  if (schema !== undefined && !(Number.isInteger(schema) && schema >= 0 && schema <= MAX_SCHEMA))
+    refuse('REQUEST_INVALID', `schema is the payload's version, a whole number from 0 to ${MAX_SCHEMA}`);
   if ((payload === undefined) === (payloadHex === undefined))
     refuse('REQUEST_INVALID', 'an operation needs either payload or payloadHex');
   if (payloadHex !== undefined) return { ...rest, payload: fromHex(payloadHex, 'payloadHex') };

@@ -3,7 +3,8 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
-import { MAX_BODY_BYTES } from '../../../src/node/operator/replication-api.js';
+import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import { MAX_BODY_BYTES, type ReplicationAccess } from '../../../src/node/operator/replication-api.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
@@ -134,7 +135,7 @@ describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
       [() => one({ payload: { amount: 2 ** 53 } }), '400 REQUEST_INVALID'],
       [() => one({ payloadHex: 'abc' }), '400 BYTES_NOT_HEX'],
       [() => one({ payload: 'x'.repeat(70_000) }), '400 ENCODING_'],
-      [() => one({ payload: 1, schema: -1.5 }), '400 ENCODING_'],
+      [() => one({ payload: 1, schema: -1.5 }), '400 REQUEST_INVALID'],
       [() => one({ payload: 1, kind: 'other' }), '422 SUBMISSION_REFUSED'],
       [() => api.request('/log/state/%ff'), '400 REQUEST_INVALID'],
       [() => api.request(`/log/state/${'x'.repeat(999)}`), '404 NOT_FOUND'],
@@ -152,6 +153,30 @@ describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
       expect(refusal(await request()), String(request)).toContain(expected);
     expect((await api.request('/decisions')).body).toEqual({ decisions: [] });
     expect((await api.count('key')).status).toBe(200);
+  });
+
+  it('says what is wrong with a body', async () => {
+    const withMember = (member: string) => `{"operations":[{"kind":"count","payload":1,${member}}]}`;
+    for (const [body, reason] of [
+      ['{', 'it is not valid JSON'],
+      ['{}', 'operations is missing'],
+      [withMember('"typo":1'), 'operations.0.typo is not a known member'],
+      [withMember('"schema":"1"'), 'operations.0.schema is not valid: expected number'],
+      [withMember('"schema":65536'), 'a whole number from 0 to 65535'],
+    ] as const) {
+      const init = { method: 'POST', body, headers: { 'idempotency-key': 'bad' } };
+      expect((await api.request('/log/operations', init)).body.error).toContain(reason);
+    }
+  });
+
+  it('accepts a chunked body up to the size limit', async () => {
+    const chunked = (size: number) => {
+      const body = new Blob(['{"operations":[{"kind":"padding","payload":1}]}'.padEnd(size)]).stream();
+      const init = { method: 'POST', body, duplex: 'half', headers: { 'idempotency-key': 'chunked' } };
+      return api.request('/log/operations', init);
+    };
+    expect(refusal(await chunked(MAX_BODY_BYTES + 1))).toBe('413 REQUEST_TOO_LARGE');
+    expect((await chunked(MAX_BODY_BYTES)).status).toBe(200);
   });
 
   it('waits out a full disk, and then goes on by itself', async () => {
@@ -310,6 +335,18 @@ describe('a node with replication', () => {
       expect(await problems({})).toEqual([]);
     },
   );
+
+  it.skipIf(!hasSqlite)('answers 429 once too many submissions wait, and does not keep that one', async () => {
+    await world.configure(LOG);
+    await world.start(['a'], { log: 'new' });
+    const api = world.apis.a!;
+    const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
+    // Nothing is ordered without a quorum, and each of these submissions fills a batch.
+    const full = Array(100).fill({ kind: 'padding', payload: new Uint8Array(0) });
+    for (let i = 0; i < BATCH_WINDOW; i++) replica!.submit(full).catch(() => {});
+    expect(refusal(await api.count('extra', '?waitMs=5000'))).toBe('429 TOO_MANY_SUBMISSIONS');
+    expect((await api.request('/log/operations/extra')).body).toEqual({ status: 'unknown' });
+  });
 
   it.skipIf(!hasSqlite)('says what to do about a truncated store', async () => {
     await world.configure(LOG);
