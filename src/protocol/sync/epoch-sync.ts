@@ -191,6 +191,7 @@ export class EpochSync {
   onHistory(from: number, message: MessageOf<'history-response'>): void {
     const { wal } = this.context;
     const synced = this.#history.onHistory(from, message);
+    if (!synced) return;
     const { length } = synced.epochs;
     // If the following epoch is sealed too, the other banks have moved on, so skip ahead without a grace
     // period.

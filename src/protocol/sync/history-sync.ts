@@ -19,7 +19,7 @@ export const CHECKPOINT_TIMER = 'survey';
 export type HistorySyncError = {
   readonly code: 'HISTORY_INVALID';
   /**
-   * The problem. `not-asked`: the answer matches no open request of this run of the bank. `out-of-order`: its
+   * The problem. `not-asked`: the answer matches no request of this run of the bank. `out-of-order`: its
    * epochs are not consecutive.
    */
   readonly reason: 'not-asked' | 'out-of-order';
@@ -58,6 +58,8 @@ export class HistorySync {
   readonly #toQuery = new Set<number>();
   /** The first requested epoch, for each peer that has not answered yet. */
   readonly #pending = new Map<number, number>();
+  /** The number of requests that each peer has not answered, including those that are no longer awaited. */
+  readonly #unanswered = new Map<number, number>();
   /** The peers that have sent their whole history. */
   readonly #finished = new Set<number>();
   /**
@@ -125,11 +127,12 @@ export class HistorySync {
 
   /**
    * Verifies an answer. If any part is invalid, the whole answer is ignored.
+   * @returns null if the answer is no longer awaited
    * @throws {@link HistorySyncError}, `SealedEpochError`, `SealError` or an encoding error
    */
-  onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs {
+  onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs | null {
     const { manifest, suite } = this.deps;
-    this.#matchResponse(from, message);
+    if (!this.#matchResponse(from, message)) return null;
     const codec = sealedEpochCodec(manifest.size);
     let chain = this.deps.chain();
     const epochs: SealedEpoch[] = [];
@@ -159,7 +162,7 @@ export class HistorySync {
    */
   onPruned(from: number, message: MessageOf<'pruned'>): boolean {
     const { manifest, outbox, self } = this.deps;
-    this.#matchResponse(from, message);
+    if (!this.#matchResponse(from, message)) return false;
     if (!this.#checkpointPoll) {
       this.#checkpointPoll = { since: message.epoch, offers: new Map() };
       outbox.timer(CHECKPOINT_TIMER, 4 * manifest.parameters.delta);
@@ -222,10 +225,19 @@ export class HistorySync {
     this.#prompted.clear();
   }
 
-  #matchResponse(from: number, message: HistoryRequestMessage): void {
-    if (this.#pending.get(from) !== message.epoch || !equalBytes(message.incarnation, this.#incarnation))
-      refuse('not-asked');
-    this.#pending.delete(from);
+  /**
+   * Returns whether an answer is still awaited. A late one is no fault of the peer: a request waits in its
+   * link's queue for as long as the peer is down, or has not joined yet.
+   * @throws {@link HistorySyncError} if the peer was not asked
+   */
+  #matchResponse(from: number, message: HistoryRequestMessage): boolean {
+    const unanswered = this.#unanswered.get(from) ?? 0;
+    const isAwaited = this.#pending.get(from) === message.epoch;
+    const mayBeLate = unanswered > (this.#pending.has(from) ? 1 : 0);
+    if (!(isAwaited || mayBeLate) || !equalBytes(message.incarnation, this.#incarnation)) refuse('not-asked');
+    this.#unanswered.set(from, unanswered - 1);
+    if (isAwaited) this.#pending.delete(from);
+    return isAwaited;
   }
 
   get #incarnation(): Uint8Array {
@@ -244,6 +256,7 @@ export class HistorySync {
       if (!this.#hasAmnesia && !this.#checkpointPoll && this.#pending.size > 0) break;
       this.#toQuery.delete(bank);
       this.#pending.set(bank, epoch);
+      this.#unanswered.set(bank, (this.#unanswered.get(bank) ?? 0) + 1);
       sender.send(bank, { type: 'history-request', epoch, incarnation: this.#incarnation });
       outbox.timer(HISTORY_TIMER, 4 * manifest.parameters.delta);
     }

@@ -201,6 +201,17 @@ describe('a bank that was away', () => {
     expect(alone.bank.chain).toEqual(chains[0]);
   });
 
+  it('does not blame a peer for one late answer to each request', () => {
+    const alone = new Alone();
+    alone.step({ type: 'catch-up' });
+    alone.step({ type: 'timer', id: HISTORY_TIMER });
+    alone.answer(1, 0, pages);
+    expect(alone.refused).toEqual([]);
+    expect(alone.bank.chain).toEqual(chains[0]);
+    alone.answer(1, 0, pages);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
+  });
+
   it('does not wait for one that is silent', () => {
     const alone = new Alone();
     alone.step({ type: 'catch-up' });
