@@ -231,6 +231,7 @@ export async function openConnectedBank(
       oprf: node.oprf,
       stopForwarding,
       linked,
+      rejection: () => describeRejection(links, manifest.faults),
       announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
       status: async () => (node instanceof Node ? node : node.status()),
       reconcile: (dataset, options) =>
@@ -329,6 +330,20 @@ async function advancePastPublished(options: StoreOptions, published: number, su
   } finally {
     await store.close();
   }
+}
+
+/**
+ * Explains that f + 1 peers, and so an honest one, reject this bank's links. Returns null if fewer do. A peer
+ * gives no reason to a caller that it cannot authenticate, so the cause is only likely.
+ */
+function describeRejection(links: PeerTransport, faults: number): string | null {
+  const rejecting = links.status().peers.filter(({ reason }) => reason === 'rejected');
+  if (rejecting.length <= faults) return null;
+  const names = rejecting.map(({ bank }) => bank).join(', ');
+  return (
+    `its links are rejected by ${names}, probably because they run another manifest. If this lasts, ask ` +
+    'their operators. If this bank was removed, stop this node, and ask them what became of its last submissions'
+  );
 }
 
 function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: SessionDependencies): void {

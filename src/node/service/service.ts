@@ -219,6 +219,8 @@ export class NodeService {
     const { epoch } = session;
     const { once, until = Number.POSITIVE_INFINITY } = this.options;
     this.#detectClockJump();
+    const rejection = connected.rejection();
+    if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();
     await this.#attempt('results not pruned', () =>
       this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old })),
@@ -398,7 +400,7 @@ export class NodeService {
     const { next } = this.#schedule;
     const [failedWork] = this.#retryAt.keys();
     const epochReason = this.#config.data ? this.#session?.notReadyReason : null;
-    const reason = failedWork ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
+    const reason = failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,

@@ -40,6 +40,8 @@ export interface ConnectedBank
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */
   linked(): number[];
+  /** Returns advice for the operator if f + 1 peers reject this bank's links, and otherwise null. */
+  rejection(): string | null;
   /** Sends a start barrier status to a bank. */
   announce(to: number, status: Uint8Array): void;
 }

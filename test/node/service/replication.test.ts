@@ -309,6 +309,20 @@ describe('a node with replication', () => {
     expect((await api.post('/decisions', { ...FEE, id: 'next' })).status).toBe(200);
   });
 
+  it('says that it may have been removed once f + 1 peers run another manifest', async () => {
+    await world.configure({ data: undefined, replication: {} });
+    const other = manifestDocument(founded([newKeys('a'), ...KEYS.slice(1)], NO_TABLE));
+    world.write('a/manifest.json', manifestDocument(founded(KEYS, NO_TABLE)));
+    for (const bank of 'bc') world.write(`${bank}/manifest.json`, other);
+    await world.start(['b', 'a'], { log: 'new' });
+    await until(() => world.lines.some(({ bank, code }) => bank === 'a' && code === 'rejected'));
+    const reasons = async () => String((await world.apis.a!.request('/ready')).body.reasons);
+    expect(await reasons()).not.toContain('rejected');
+    await world.start(['c'], { log: 'new' });
+    await world.said(['a'], 'rejected by peers');
+    expect(await reasons()).toMatch(/rejected by b, c, .*another manifest.*stop this node/);
+  });
+
   it.each(['--log lost', 'a missing file'])('does not vote blindly after %s', async (cause) => {
     await world.configure({ replication: {} });
     await world.start(['a'], { log: 'new' });
