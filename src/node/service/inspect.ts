@@ -31,7 +31,7 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
-import { hasReplica, loadMachine, replicaFile } from './replication.js';
+import { expectReplicaNotTruncated, hasReplica, loadMachine, replicaFile } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { NodeSetup } from './types.js';
 
@@ -134,7 +134,7 @@ async function checkLog(
 /** Checks the `replication` section, and returns the state machine that it names. */
 async function checkReplication(
   checked: CheckedConfig,
-  { log }: InspectOptions,
+  { log, thorough }: InspectOptions,
 ): Promise<NodeSetup['machine']> {
   const { valid } = checked;
   const { replication, keys, directory } = valid;
@@ -162,6 +162,8 @@ async function checkReplication(
       'directory',
       `${replicaFile(directory)} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
     );
+  // A node that starts finds this when it opens the store.
+  if (directory && thorough) await checked.check('directory', () => expectReplicaNotTruncated(directory));
   return checked.check('replication.machine', () => loadMachine(file));
 }
 

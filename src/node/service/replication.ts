@@ -6,7 +6,7 @@
  * `decisions` of that manifest's store.
  */
 
-import { existsSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
@@ -15,7 +15,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { DecisionOutput } from '../../replication/decisions/types.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
-import { inputError } from '../../system/errors.js';
+import { inputError, systemReason } from '../../system/errors.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { SharedTransport } from '../host/channels.js';
@@ -56,6 +56,32 @@ export function markReplicaNew(directory: string): void {
 export function hasReplica(directory: string): boolean {
   const size = statSync(replicaFile(directory), { throwIfNoEntry: false })?.size ?? 0;
   return size > 0 || existsSync(newReplicaMarker(directory));
+}
+
+/**
+ * Checks that the replica's store is as long as its SQLite header says, without writing or locking it. A store
+ * with a `-wal` file is not judged, because it may be in use, and its last pages may be in that file.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function expectReplicaNotTruncated(directory: string): void {
+  const file = replicaFile(directory);
+  const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  if (size === 0 || existsSync(`${file}-wal`)) return;
+  // The layout is in https://www.sqlite.org/fileformat.html#the_database_header.
+  const header = Buffer.alloc(100);
+  try {
+    const descriptor = openSync(file, 'r');
+    try {
+      readSync(descriptor, header);
+    } finally {
+      closeSync(descriptor);
+    }
+  } catch (cause) {
+    inputError(file, systemReason(cause));
+  }
+  const pageSize = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
+  const pageCount = header.readUInt32BE(28);
+  if (size < Math.max(header.length, pageCount * pageSize)) inputError(file, `it is truncated: ${REPLACE_STORE}`);
 }
 
 /**

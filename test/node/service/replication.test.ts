@@ -366,7 +366,9 @@ describe('a node with replication', () => {
     await world.configure(LOG);
     await world.start(['a'], { log: 'new' });
     await world.halt();
+    expect(await problems({ thorough: true })).toEqual([]);
     truncateSync(world.at('a/state/replica.sqlite'), 5000);
+    expect(await problems({ thorough: true })).toEqual(only(/replica\.sqlite.* truncated: move .* --log lost/));
     const { setup } = await inspectNode(world.at('a/node.json'), {});
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));
     await expect(service.run()).rejects.toThrow(/replica.sqlite is truncated or damaged: move .* --log lost/);
