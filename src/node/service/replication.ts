@@ -81,7 +81,8 @@ export function expectReplicaNotTruncated(directory: string): void {
   }
   const pageSize = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
   const pageCount = header.readUInt32BE(28);
-  if (size < Math.max(header.length, pageCount * pageSize)) inputError(file, `it is truncated: ${REPLACE_STORE}`);
+  if (size < Math.max(header.length, pageCount * pageSize))
+    inputError(file, `it is truncated: ${REPLACE_STORE}`);
 }
 
 /**

@@ -400,7 +400,8 @@ export class NodeService {
     const { next } = this.#schedule;
     const [failedWork] = this.#retryAt.keys();
     const epochReason = this.#config.data ? this.#session?.notReadyReason : null;
-    const reason = failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
+    const reason =
+      failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,

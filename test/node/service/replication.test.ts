@@ -3,7 +3,6 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
-import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
 import { MAX_BODY_BYTES, type ReplicationAccess } from '../../../src/node/operator/replication-api.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
@@ -12,6 +11,7 @@ import { NodeService } from '../../../src/node/service/service.js';
 import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
+import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
 import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
 import { BANKS, founded, KEYS, MANIFEST, newKeys, until, World } from './world.js';
 
@@ -172,7 +172,12 @@ describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
   it('accepts a chunked body up to the size limit', async () => {
     const chunked = (size: number) => {
       const body = new Blob(['{"operations":[{"kind":"padding","payload":1}]}'.padEnd(size)]).stream();
-      const init = { method: 'POST', body, duplex: 'half', headers: { 'idempotency-key': 'chunked' } };
+      const init = {
+        method: 'POST',
+        body,
+        duplex: 'half' as const,
+        headers: { 'idempotency-key': 'chunked' },
+      };
       return api.request('/log/operations', init);
     };
     expect(refusal(await chunked(MAX_BODY_BYTES + 1))).toBe('413 REQUEST_TOO_LARGE');
@@ -350,17 +355,24 @@ describe('a node with replication', () => {
     },
   );
 
-  it.skipIf(!hasSqlite)('answers 429 once too many submissions wait, and does not keep that one', async () => {
-    await world.configure(LOG);
-    await world.start(['a'], { log: 'new' });
-    const api = world.apis.a!;
-    const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
-    // Nothing is ordered without a quorum, and each of these submissions fills a batch.
-    const full = Array(100).fill({ kind: 'padding', payload: new Uint8Array(0) });
-    for (let i = 0; i < BATCH_WINDOW; i++) replica!.submit(full).catch(() => {});
-    expect(refusal(await api.count('extra', '?waitMs=5000'))).toBe('429 TOO_MANY_SUBMISSIONS');
-    expect((await api.request('/log/operations/extra')).body).toEqual({ status: 'unknown' });
-  });
+  it.skipIf(!hasSqlite)(
+    'answers 429 once too many submissions wait, and does not keep that one',
+    async () => {
+      await world.configure(LOG);
+      await world.start(['a'], { log: 'new' });
+      const api = world.apis.a!;
+      const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
+      // Nothing is ordered without a quorum, and each of these atomic submissions takes a batch.
+      const pair = Array(2).fill({ kind: 'padding', payload: new Uint8Array(0) });
+      let refused = 0;
+      await until(() => {
+        for (let i = 0; i < BATCH_WINDOW; i++) replica!.submit(pair).catch(() => refused++);
+        return refused > 2 * BATCH_WINDOW;
+      });
+      expect(refusal(await api.count('extra', '?waitMs=5000'))).toBe('429 TOO_MANY_SUBMISSIONS');
+      expect((await api.request('/log/operations/extra')).body).toEqual({ status: 'unknown' });
+    },
+  );
 
   it.skipIf(!hasSqlite)('says what to do about a truncated store', async () => {
     await world.configure(LOG);
@@ -368,7 +380,9 @@ describe('a node with replication', () => {
     await world.halt();
     expect(await problems({ thorough: true })).toEqual([]);
     truncateSync(world.at('a/state/replica.sqlite'), 5000);
-    expect(await problems({ thorough: true })).toEqual(only(/replica\.sqlite.* truncated: move .* --log lost/));
+    expect(await problems({ thorough: true })).toEqual(
+      only(/replica\.sqlite.* truncated: move .* --log lost/),
+    );
     const { setup } = await inspectNode(world.at('a/node.json'), {});
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));
     await expect(service.run()).rejects.toThrow(/replica.sqlite is truncated or damaged: move .* --log lost/);
