@@ -82,7 +82,14 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       const crashes = scenario.crashes.filter(({ bank }) => bank === index);
       honest.set(
         index,
-        new ReplicaNode({ ...common, engine: factory, checker, engineChecker, crashes, asksPeers }),
+        new ReplicaNode({
+          ...common,
+          engine: engineChecker.observe(factory),
+          checker,
+          engineChecker,
+          crashes,
+          asksPeers,
+        }),
       );
       return honest.get(index)!;
     }

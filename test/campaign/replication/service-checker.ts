@@ -1,4 +1,6 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
+import type { EngineFactory } from '../../../src/replication/engine/engine.js';
 import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
 import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
 import { type OutboundMessage, submittingBanks } from '../../../src/sim/replication/adversary.js';
@@ -24,6 +26,8 @@ function isCalm(scenario: ReplicationScenario): boolean {
 
 /** The times that a peer may be sent the whole log within a tenth of a timeout: two periods of 32 reads, and a few answers. */
 const MAX_COPIES = 80;
+/** The same for an entry that is not committed yet: its proposal, and two periods of two retransmissions. */
+const MAX_UNCOMMITTED_COPIES = 5;
 /** The timeouts for which each Byzantine leader may delay the log, including the view change that ends its turn. */
 const TIMEOUTS_PER_LEADER = 6;
 /** The milliseconds in which callers submit, repeat their requests, and relay what is overdue. */
@@ -39,7 +43,8 @@ interface ObservedRun {
 /**
  * Adds the invariants about service and resources to those of the engine's protocol:
  *
- * - `traffic`: the bytes that a replica sends to one peer are bounded by time and by the size of the log.
+ * - `traffic`: the bytes that a replica sends to one peer are bounded by time and by the size of the log,
+ *   including its uncommitted entries.
  * - `memory`: a replica pools at most a window of each bank's batches, and keeps a state before its stable
  *   checkpoint only while a peer reads new parts of it.
  * - `deposed`: in a calm scenario, no honest leader is replaced.
@@ -49,6 +54,10 @@ export class ServiceChecker extends EngineChecker {
   #lastEntry = 0;
   /** The bytes of all committed entries, with an estimate for their certificates and for messages without entries. */
   #logBytes = 1000;
+  /** The bytes of the entries that an honest replica has proposed or accepted, and that none has committed. */
+  #uncommittedBytes = 0;
+  /** The share of each known payload, in hex, in {@link #uncommittedBytes}. It is 0 for a committed one. */
+  readonly #uncommitted = new Map<string, number>();
   /** The bytes that each replica has sent to each peer in the current period. */
   readonly #traffic = new Map<string, number>();
   #period = 0;
@@ -69,6 +78,27 @@ export class ServiceChecker extends EngineChecker {
     this.#firstHonestView = submittingBanks(scenario)[0]!;
   }
 
+  /** Wraps the engine of an honest replica, so that this checker sees entries before they are committed. */
+  observe(factory: EngineFactory): EngineFactory {
+    return {
+      name: factory.name,
+      create: (options) => {
+        const accept = (payload: Uint8Array): boolean => {
+          const isAccepted = options.accept(payload);
+          if (isAccepted) this.#onProposal(payload);
+          return isAccepted;
+        };
+        const engine = factory.create({ ...options, accept });
+        const step = engine.step.bind(engine);
+        engine.step = (input) => {
+          if (input.type === 'propose') this.#onProposal(input.payload);
+          return step(input);
+        };
+        return engine;
+      },
+    };
+  }
+
   override onSent(replica: number, messages: readonly OutboundMessage[]): void {
     super.onSent(replica, messages);
     const period = Math.floor((10 * this.run.now()) / timeoutOf(this.scenario));
@@ -76,7 +106,7 @@ export class ServiceChecker extends EngineChecker {
     this.#period = period;
     for (const { to, bytes } of messages) {
       const before = this.#traffic.get(`${replica}/${to}`) ?? 0;
-      const limit = MAX_COPIES * this.#logBytes;
+      const limit = MAX_COPIES * this.#logBytes + MAX_UNCOMMITTED_COPIES * this.#uncommittedBytes;
       this.#traffic.set(`${replica}/${to}`, before + bytes.length);
       if (before <= limit && before + bytes.length > limit)
         this.run.violations.push(`traffic: ${replica} sends ${to} more than ${limit} bytes in one period`);
@@ -88,7 +118,7 @@ export class ServiceChecker extends EngineChecker {
     if (output.type === 'leader') this.#onView(replica, output.view);
     if (output.type !== 'task') return;
     const { task } = output;
-    if (task.type === 'execute') this.#onEntry(replica, task.index, task.payload.length);
+    if (task.type === 'execute') this.#onEntry(replica, task.index, task.payload);
     else if (task.type === 'read') this.#onRead(replica, `${task.to}/${task.index}/${task.positions[0]}`);
     else if (task.type === 'release' && task.index < (task.stable?.index ?? 0))
       this.#onPinned(replica, task.index);
@@ -109,9 +139,26 @@ export class ServiceChecker extends EngineChecker {
       this.run.violations.push(`deposed: ${replica} leaves the honest leader ${this.#firstHonestView}`);
   }
 
-  #onEntry(replica: number, index: number, bytes: number): void {
-    const { replicas, clients, byzantine } = this.scenario;
-    if (index > this.#lastEntry) this.#logBytes += bytes + 100 * replicas;
+  /** Returns the bytes of an entry, with an estimate for its certificates. */
+  #sizeOf(payload: Uint8Array): number {
+    return payload.length + 100 * this.scenario.replicas;
+  }
+
+  #onProposal(payload: Uint8Array): void {
+    const key = toHex(payload);
+    if (this.#uncommitted.has(key)) return;
+    this.#uncommitted.set(key, this.#sizeOf(payload));
+    this.#uncommittedBytes += this.#sizeOf(payload);
+  }
+
+  #onEntry(replica: number, index: number, payload: Uint8Array): void {
+    const { clients, byzantine } = this.scenario;
+    if (index > this.#lastEntry) {
+      const key = toHex(payload);
+      this.#logBytes += this.#sizeOf(payload);
+      this.#uncommittedBytes -= this.#uncommitted.get(key) ?? 0;
+      this.#uncommitted.set(key, 0);
+    }
     this.#lastEntry = Math.max(this.#lastEntry, index);
     const { batches } = this.run.honest.get(replica)!.replica.status.pending;
     if (batches > 2 * BATCH_WINDOW * (clients + byzantine.length))

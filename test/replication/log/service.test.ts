@@ -28,3 +28,8 @@ describe.each(['linear', 'pbft'])('%s on a good network', (name) => {
       expect(run(seed, { ...calmWith(3, 'amplifier'), interval: 10 }).violations, `seed ${seed}`).toEqual([]);
   });
 });
+
+it('lets a new primary propose and resend a long queue while the log is still empty', () => {
+  const engine = ENGINES.pbft!;
+  expect(runReplication(drawScenarioFor(engine, 20897), engine).violations).toEqual([]);
+});
