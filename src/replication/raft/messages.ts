@@ -79,6 +79,8 @@ export const messageCodec = union<{
   'state-wanted': { readonly term: number };
   /** TimeoutNow: the receiver should start an election at once. */
   'timeout-now': { readonly term: number };
+  /** Answers `state-wanted` with the latest checkpoint of a replica that does not lead. */
+  'state-offered': { readonly term: number; readonly last: RaftPosition; readonly root: Uint8Array };
 }>({
   'pre-vote': struct({ term: u53, last: positionCodec }),
   'pre-vote-answer': struct({ term: u53, granted: bool }),
@@ -92,4 +94,5 @@ export const messageCodec = union<{
   snapshot: struct({ term: u53, last: positionCodec, root: fixed(32, 'root') }),
   'state-wanted': struct({ term: u53 }),
   'timeout-now': struct({ term: u53 }),
+  'state-offered': struct({ term: u53, last: positionCodec, root: fixed(32, 'root') }),
 });

@@ -8,8 +8,8 @@
  * reports a lost one.
  * - A follower logs a snapshot before it requests the state, because the store and the log are not written
  * atomically.
- * - A replica that kept its log but lost its state asks the leader for a checkpoint, and neither leads nor
- * executes until then.
+ * - A replica that kept its log but lost its state asks the leader for a checkpoint, or all replicas if there
+ * is no leader. It neither leads nor executes until it has the state.
  * - A replica that lost its log rejoins under the same index: it follows like a learner until a nonce of its
  * own is committed without it. See "Rejoining" in docs/replication.md.
  * - Read leases, learners and membership changes are left out.
@@ -295,6 +295,8 @@ export class RaftEngine implements Engine {
   #campaign(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
     this.#resetElectionTimer();
     const { isBehind, hasLostState } = this.#delivery;
+    // This replica may have the only log that can win an election, so it must not wait for a leader.
+    if (hasLostState && !isBehind) this.#sendAll({ type: 'state-wanted', term: this.#wal.term });
     if (this.#leadership || isBehind || hasLostState || this.#wal.abstains) return;
     const { index } = this.options;
     if (role === 'candidate') this.#wal.setHardState(this.#wal.term + 1, index);
@@ -376,11 +378,23 @@ export class RaftEngine implements Engine {
         this.#leadership?.onHeartbeatAnswer(from, message.abstains);
         return;
       case 'state-wanted':
-        this.#leadership?.sendCheckpoint(from);
+        this.#onStateWanted(from);
+        return;
+      case 'state-offered':
+        // The log holds every entry after such a checkpoint, so resuming from it drops nothing.
+        if (this.#delivery.hasLostState && this.#wal.log.has(message.last))
+          this.#delivery.fetch({ last: message.last, root: message.root }, [from]);
         return;
       case 'timeout-now':
         if (this.#role === 'follower') this.#campaign('candidate', true);
     }
+  }
+
+  #onStateWanted(from: number): void {
+    const { checkpoint, term } = this.#wal;
+    if (this.#leadership) this.#leadership.sendCheckpoint(from);
+    else if (checkpoint && !this.#delivery.hasLostState)
+      this.#send(from, { type: 'state-offered', term, ...checkpoint });
   }
 
   /**
@@ -393,6 +407,7 @@ export class RaftEngine implements Engine {
     if ((type === 'append' || type === 'heartbeat') && (preVote || checkQuorum))
       this.#send(from, { type: 'heartbeat-answer', term, abstains });
     else if (type === 'pre-vote') this.#send(from, { type: 'pre-vote-answer', term, granted: false });
+    else if (type === 'state-wanted' && !this.#leadership) this.#onStateWanted(from);
   }
 
   /**

@@ -3,6 +3,8 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/replication/raft/messages.js';
 import { raft } from '../../../src/replication/raft/raft.js';
 import type { RaftRecord } from '../../../src/replication/raft/wal.js';
+import { RAFT } from '../../campaign/replication/engines.js';
+import { drawScenarioFor, runReplication } from '../../campaign/replication/run.js';
 import { codeOf } from '../../code-of.js';
 import { encodeRecord, readRecords } from './cluster.js';
 
@@ -45,6 +47,11 @@ describe('a follower whose store and log are not in step', () => {
       }
     },
   );
+
+  it('gets a state without a leader, if its own log is the only one that can win an election', () => {
+    // The leader of two replicas appends an entry, and loses its state before the other one has that entry.
+    expect(runReplication(drawScenarioFor(RAFT, 24073), RAFT).violations).toEqual([]);
+  });
 
   it('takes no state for which it would have to drop what it has acknowledged', () => {
     const last = { index: 10, term: 2 };
