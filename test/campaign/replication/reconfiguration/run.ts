@@ -170,6 +170,7 @@ export function runReconfiguration(
   /**
    * Consents to the next manifest when its time has come. A replica that has missed a whole manifest is reopened
    * under the latest one, and an impatient operator also reopens one that has only missed the end of its own.
+   * If every replica that had moved on has lost its store, that operator must go back, as docs/replication.md says.
    */
   function operate(node: number, member: MemberNode, lateMs: number, isImpatient: boolean): void {
     world.after(OPERATOR_MS, () => operate(node, member, lateMs, isImpatient));
@@ -177,7 +178,11 @@ export function runReconfiguration(
     const running = [...honest.values()].filter(({ replica }) => !replica.status.joining);
     const latest = Math.max(...running.map(({ position }) => position));
     const missed = latest - member.position;
-    if (manifests[latest]?.nodes.includes(node) && (missed > 1 || (missed === 1 && isImpatient)))
+    const isStranded = missed < 0;
+    if (
+      manifests[latest]?.nodes.includes(node) &&
+      (missed > 1 || (missed === 1 && isImpatient) || isStranded)
+    )
       world.inject(node, member.reopen(latest));
     else if (member.position < last && world.now >= scenario.manifests![member.position]!.atMs + lateMs)
       world.inject(node, member.consent());
