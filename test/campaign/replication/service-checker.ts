@@ -1,8 +1,11 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
 import type { EngineFactory } from '../../../src/replication/engine/engine.js';
+import { decodePeerFrame } from '../../../src/replication/log/messages.js';
 import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
-import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import { decodeEntry } from '../../../src/replication/operations/entry.js';
+import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/operations/operation.js';
 import { type OutboundMessage, submittingBanks } from '../../../src/sim/replication/adversary.js';
 import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
 import type { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
@@ -26,12 +29,18 @@ function isCalm(scenario: ReplicationScenario): boolean {
 
 /** The times that a peer may be sent the whole log within a tenth of a timeout: two periods of 32 reads, and a few answers. */
 const MAX_COPIES = 80;
-/** The same for an entry that is not committed yet: its proposal, and two periods of two retransmissions. */
+/** The same for an entry or batch that is not committed yet: a first copy, and two periods of two retransmissions. */
 const MAX_UNCOMMITTED_COPIES = 5;
 /** The timeouts for which each Byzantine leader may delay the log, including the view change that ends its turn. */
 const TIMEOUTS_PER_LEADER = 6;
 /** The milliseconds in which callers submit, repeat their requests, and relay what is overdue. */
 const CALLER_MS = 10_000;
+
+/** Returns the batches that a frame forwards to the leader. */
+function forwardedIn(frame: Uint8Array): readonly SignedBatch[] {
+  const message = unlessRefused(() => decodePeerFrame(frame));
+  return message && 'batches' in message ? message.batches : [];
+}
 
 /** The parts of a run that a {@link ServiceChecker} observes. */
 interface ObservedRun {
@@ -44,7 +53,7 @@ interface ObservedRun {
  * Adds the invariants about service and resources to those of the engine's protocol:
  *
  * - `traffic`: the bytes that a replica sends to one peer are bounded by time and by the size of the log,
- *   including its uncommitted entries.
+ *   including its uncommitted entries and batches.
  * - `memory`: a replica pools at most a window of each bank's batches, and keeps a state before its stable
  *   checkpoint only while a peer reads new parts of it.
  * - `deposed`: in a calm scenario, no honest leader is replaced.
@@ -54,9 +63,9 @@ export class ServiceChecker extends EngineChecker {
   #lastEntry = 0;
   /** The bytes of all committed entries, with an estimate for their certificates and for messages without entries. */
   #logBytes = 1000;
-  /** The bytes of the entries that an honest replica has proposed or accepted, and that none has committed. */
+  /** The bytes of the entries and batches that an honest replica has proposed, accepted or forwarded, and that none has committed. */
   #uncommittedBytes = 0;
-  /** The share of each known payload, in hex, in {@link #uncommittedBytes}. It is 0 for a committed one. */
+  /** The share of each known payload or batch body, in hex, in {@link #uncommittedBytes}. It is 0 for a committed one. */
   readonly #uncommitted = new Map<string, number>();
   /** The bytes that each replica has sent to each peer in the current period. */
   readonly #traffic = new Map<string, number>();
@@ -85,13 +94,13 @@ export class ServiceChecker extends EngineChecker {
       create: (options) => {
         const accept = (payload: Uint8Array): boolean => {
           const isAccepted = options.accept(payload);
-          if (isAccepted) this.#onProposal(payload);
+          if (isAccepted) this.#onUncommitted(payload);
           return isAccepted;
         };
         const engine = factory.create({ ...options, accept });
         const step = engine.step.bind(engine);
         engine.step = (input) => {
-          if (input.type === 'propose') this.#onProposal(input.payload);
+          if (input.type === 'propose') this.#onUncommitted(input.payload);
           return step(input);
         };
         return engine;
@@ -105,6 +114,7 @@ export class ServiceChecker extends EngineChecker {
     if (period !== this.#period) this.#traffic.clear();
     this.#period = period;
     for (const { to, bytes } of messages) {
+      for (const { body } of forwardedIn(bytes)) this.#onUncommitted(body);
       const before = this.#traffic.get(`${replica}/${to}`) ?? 0;
       const limit = MAX_COPIES * this.#logBytes + MAX_UNCOMMITTED_COPIES * this.#uncommittedBytes;
       this.#traffic.set(`${replica}/${to}`, before + bytes.length);
@@ -144,7 +154,7 @@ export class ServiceChecker extends EngineChecker {
     return payload.length + 100 * this.scenario.replicas;
   }
 
-  #onProposal(payload: Uint8Array): void {
+  #onUncommitted(payload: Uint8Array): void {
     const key = toHex(payload);
     if (this.#uncommitted.has(key)) return;
     this.#uncommitted.set(key, this.#sizeOf(payload));
@@ -154,10 +164,13 @@ export class ServiceChecker extends EngineChecker {
   #onEntry(replica: number, index: number, payload: Uint8Array): void {
     const { clients, byzantine } = this.scenario;
     if (index > this.#lastEntry) {
-      const key = toHex(payload);
       this.#logBytes += this.#sizeOf(payload);
-      this.#uncommittedBytes -= this.#uncommitted.get(key) ?? 0;
-      this.#uncommitted.set(key, 0);
+      const batches = unlessRefused(() => decodeEntry(payload)) ?? [];
+      for (const committed of [payload, ...batches.map(({ body }) => body)]) {
+        const key = toHex(committed);
+        this.#uncommittedBytes -= this.#uncommitted.get(key) ?? 0;
+        this.#uncommitted.set(key, 0);
+      }
     }
     this.#lastEntry = Math.max(this.#lastEntry, index);
     const { batches } = this.run.honest.get(replica)!.replica.status.pending;

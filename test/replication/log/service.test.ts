@@ -33,3 +33,8 @@ it('lets a new primary propose and resend a long queue while the log is still em
   const engine = ENGINES.pbft!;
   expect(runReplication(drawScenarioFor(engine, 20897), engine).violations).toEqual([]);
 });
+
+it('lets a follower forward the full windows of two banks while the log is still empty', () => {
+  const engine = ENGINES.linear!;
+  expect(runReplication(drawScenarioFor(engine, 21957), engine).violations).toEqual([]);
+});
