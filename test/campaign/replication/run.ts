@@ -99,9 +99,10 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       new ReplicaNode({ ...common, engine: misled, checker: null, crashes: [] });
     return new ByzantineReplica({ index, behaviors, engine: factory, core, twins, acted });
   });
+  const network = { ...replicationNetworkOf(scenario) };
   const world: World = new World({
     nodes,
-    network: replicationNetworkOf(scenario),
+    network,
     random: random.fork('network'),
     label: () => 'message',
   });
@@ -156,6 +157,9 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       done() &&
       checker.violations.length === 0
     ) {
+      // Now the slowest replica is needed for every quorum. Losses and reordering can push its round trip beyond
+      // Raft's election timeout, which does not grow, and Raft promises no progress on such a network.
+      if (maxByzantine === 0) Object.assign(network, { loss: 0, reorder: 0 });
       const until = operator.requireVote(scenario, maxByzantine, [...honest.keys()]);
       votedAgain =
         world.run({ until, maxTimeMs: world.now + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS }) === 'done';
