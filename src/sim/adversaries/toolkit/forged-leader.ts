@@ -118,14 +118,16 @@ export function isAboutCoreDraft(message: Message, view: number): boolean {
 
 /**
  * Decodes each bank's differences from the first symbols of its sketch. A sketch that cannot be decoded
- * yields none.
+ * yields none. Returns null if the draft is invalid, because another strategy has already tampered with it.
  */
 function decodeSeenVersions(
   draft: DraftProposal,
   sketches: ReadonlyMap<number, SketchPart>,
   context: AttackContext,
-): SeenVersions {
-  const { sketch } = ownData(context).keyed(decodeDraft(context, draft)!.newView.sketchKey);
+): SeenVersions | null {
+  const decoded = decodeDraft(context, draft);
+  if (!decoded) return null;
+  const { sketch } = ownData(context).keyed(decoded.newView.sketchKey);
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
   for (const [bank, { symbols }] of sketches) {
     const decoder = new SketchDecoder(sketch);
