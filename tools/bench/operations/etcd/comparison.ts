@@ -76,7 +76,7 @@ async function measure(start: (folder: string) => Promise<Cluster>): Promise<Fig
 }
 
 const describeCost = ({ syncs, timers }: SingleCost): string =>
-  `${syncs.toFixed(2)} syncs${timers === null ? '' : `, ${timers.toFixed(2)} timers`}`;
+  `${syncs.toFixed(3)} syncs${timers === null ? '' : `, ${timers.toFixed(2)} timers`}`;
 
 /** A timer that operations wait for expires once for each of them. Heartbeats are far rarer. */
 const meetsGoal = ({ syncs, timers }: SingleCost): boolean => syncs <= 3 && timers! < 0.1;
