@@ -122,9 +122,13 @@ export {
 export {
   BATCH_SIZE,
   BATCH_WINDOW,
+  type KeySpan,
   MAX_BATCH,
   MAX_OPERATION,
   type Operation,
+  type OperationBatch,
+  type OperationInput,
+  type SignedBatch,
 } from './operations/operation.js';
 export { type ExecutionRules, MAX_RESULT, type OperationOutcome } from './operations/outcome.js';
 export {
@@ -150,6 +154,7 @@ export {
   type SetupOptions,
   verifyAuditDocument,
 } from './setup.js';
+export type { AuditAnchor, StateHeader } from './state/layout.js';
 export type { StateItem } from './state/node.js';
 export type { StoreError } from './state/store.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';

@@ -48,7 +48,7 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
 /** An event that the host passes to a {@link Replica}. */
 export type ReplicaInput =
   /** Starts the replica, once and before any other input, or lets it rejoin. See `EngineInput`. */
-  | Extract<EngineInput, { readonly type: 'start' | 'nonce-ordered' }>
+  | Extract<EngineInput, Record<'type', 'start' | 'nonce-ordered'>>
   /** Untrusted bytes from replica `from`. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A batch of this replica's own bank. Its result appears in an `executed` output. */

@@ -127,7 +127,7 @@ interface Unwritten {
  * back to its last checkpoint, as after a restart.
  */
 export class Executor implements StateReader {
-  /** The banks' batch results and idempotency keys. */
+  /** @internal The banks' batch results and idempotency keys. */
   readonly records: BankRecords;
   readonly #store: OperationStore;
   /** The latest stored checkpoint, or null before the first. */
@@ -187,7 +187,7 @@ export class Executor implements StateReader {
     return successor && configuration && !isKnownManifest(configuration, successor) ? successor : null;
   }
 
-  /** Returns the header of a checkpoint with its proof if the log is closed there, otherwise null. */
+  /** @internal Returns the header of a checkpoint with its proof if the log is closed there, otherwise null. */
   finalAnchor({ index, proof }: Checkpoint): AuditAnchor | null {
     return this.successor && index === this.applied ? { header: this.#header, proof } : null;
   }

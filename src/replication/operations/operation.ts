@@ -71,9 +71,12 @@ export interface OperationBatch {
 }
 
 /** An idempotency key, which covers a batch's operations from `from` up to, but not including, `to`. */
-interface KeySpan {
+export interface KeySpan {
+  /** The idempotency key. */
   readonly key: string;
+  /** The position of its first operation in the batch. */
   readonly from: number;
+  /** The position after its last operation. */
   readonly to: number;
 }
 

@@ -97,7 +97,9 @@ export function readHeader(store: OperationStore, name: string): StoredHeader | 
 
 /** A stable checkpoint's header and proof. It authenticates the head of an exported audit log. */
 export interface AuditAnchor {
+  /** The summary of the state at the checkpoint. */
   readonly header: StateHeader;
+  /** The engine's proof that the checkpoint is stable. */
   readonly proof: Uint8Array;
 }
 
