@@ -7,12 +7,14 @@ type Root = Pick<Checkpoint, 'index' | 'root'>;
 
 /** The number of its own latest roots that a replica remembers, to answer peers that lag behind. */
 const KEPT_ROOTS = 256;
+/** The most ticks between two requests for the root of one checkpoint. */
+const MAX_PAUSE_TICKS = 8;
 
 /**
  * Detects a state machine that is not deterministic, under any engine, by comparing checkpoint roots with the
  * peers. A checkpoint is *confirmed* once a quorum is known to have the same root. A Byzantine fault-tolerant
  * engine's certificate shows that, so nothing is sent while its checkpoints become stable in time. Otherwise
- * the replica asks all peers at each tick.
+ * the replica asks all peers, with growing pauses, because a slow network would otherwise get n² messages each tick.
  *
  * The replica stops once so many peers have another root that no quorum can share its own. Those are always
  * more than f, so Byzantine replicas alone cannot stop it.
@@ -30,6 +32,9 @@ export class RootComparison {
   /** The index of the unconfirmed checkpoint that the peers are asked about. */
   #subject = 0;
   #hasAsked = false;
+  /** The ticks until the peers are asked again, and the length of the pause after that. */
+  #ticksLeft = 0;
+  #pause = 1;
   /** The number of ticks for which a checkpoint has waited while none was confirmed. */
   unconfirmedTicks = 0;
 
@@ -85,12 +90,17 @@ export class RootComparison {
     if (!root) {
       this.#subject = this.#latest;
       this.#hasAsked = false;
+      this.#ticksLeft = 0;
+      this.#pause = 1;
       return;
     }
     // The replica sends its own root before it stops, because the peers may need it to reach their verdicts.
     const differing = this.#peers(false, this.#confirmed + 1);
     if (this.#hasAsked && differing.length > this.replicas - this.#quorum)
       stateDiverged(Math.max(...differing.map((peer) => this.#compared.get(peer)!.index)), differing);
+    if (--this.#ticksLeft > 0) return;
+    this.#pause = Math.min(2 * this.#pause, MAX_PAUSE_TICKS);
+    this.#ticksLeft = this.#pause;
     this.#hasAsked = true;
     for (let to = 0; to < this.replicas; to++)
       if (to !== this.index) this.effects.send(to, { type: 'root', index: this.#subject, root, asks: true });
