@@ -139,7 +139,9 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       [...honest.values()].every(({ replica }) => !replica.isStopped && !replica.status.abstains) &&
       [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === checker.last));
   try {
-    const end = world.run({ until: done, maxTimeMs: healsAtMs + timeoutMs, maxEvents: MAX_EVENTS });
+    // A run that is given more time for a rejoin needs proportionally more events, if only for its timers.
+    const maxEvents = MAX_EVENTS * Math.max(1, timeoutMs / LIVENESS_TIMEOUT_MS);
+    const end = world.run({ until: done, maxTimeMs: healsAtMs + timeoutMs, maxEvents });
     if (end !== 'done' && !mayStall)
       checker.violations.push(`termination: ${end} after ${checker.last} entries`);
     engineChecker.onFinished();
