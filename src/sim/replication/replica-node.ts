@@ -208,12 +208,28 @@ export class ReplicaNode extends Host {
       // The step has written the log already.
       const sent = this.carryOut({ send, timers, persist: [] }, this.#crash);
       this.options.engineChecker?.onSent(this.options.index, sent);
-      if (this.#crash) return this.#die(this.#crash);
+      if (this.#crash) {
+        this.#reportReplayed(output);
+        return this.#die(this.#crash);
+      }
       for (const event of output) this.#onOutput(event);
       if (this.#hosted.hasWork) this.#inbox.push({ type: 'work' });
     } while (taskMs === 0 && this.#inbox.length > 0);
     if (this.#inbox.length > 0) this.later(taskMs, () => this.#step(), 'host/task');
     return this.flush();
+  }
+
+  /**
+   * Shows the checker the entries that an interrupted start has replayed. A checkpoint may already hold them, and a
+   * replica without peers would then be the only witness.
+   */
+  #reportReplayed(output: readonly HostOutput[]): void {
+    const { checker, index } = this.options;
+    for (const each of output) {
+      const task = each.type === 'replica' && each.event.type === 'task' ? each.event.task : null;
+      if (task?.type === 'execute' && task.index <= this.executor.applied)
+        checker?.committed(index, task.index, task.payload);
+    }
   }
 
   #die({ disk, share }: Pick<CrashPoint, 'disk' | 'share'>): NodeEffects {

@@ -38,3 +38,8 @@ it('lets a follower forward the full windows of two banks while the log is still
   const engine = ENGINES.linear!;
   expect(runReplication(drawScenarioFor(engine, 21957), engine).violations).toEqual([]);
 });
+
+it('sees the entries that a single replica replays in a start that is interrupted', () => {
+  const engine = ENGINES.linear!;
+  expect(runReplication(drawScenarioFor(engine, 42692), engine).violations).toEqual([]);
+});
