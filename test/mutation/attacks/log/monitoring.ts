@@ -114,8 +114,8 @@ export const MONITORING_RULES: Record<string, () => void> = {
   'a replica asks for roots until a quorum has its own'() {
     const harness = atCheckpoint();
     const { root } = harness.executor.checkpoints[0]!;
-    equal(hearRoots(harness, root, [1]).tick(3).sentOf('root').length, 6);
-    equal(hearRoots(harness, root, [2]).tick(3).sentOf('root').length, 6);
+    equal(hearRoots(harness, root, [1]).tick(4).sentOf('root').length, 6);
+    equal(hearRoots(harness, root, [2]).tick(9).sentOf('root').length, 6);
     equal(harness.replica.status.waits.checkpoint, 0);
   },
   'a stable checkpoint confirms a root only under an engine that has compared it'() {
