@@ -28,6 +28,7 @@ import {
 import { inspectNode } from '../node/service/inspect.js';
 import {
   type ConsortiumConfiguration,
+  configurationsUpTo,
   epochsWith,
   genesisConfiguration,
   latestConfiguration,
@@ -42,7 +43,6 @@ import { withComplaintFile } from '../node/setup/complaint.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
 import {
   admissionFile,
-  configurationsUpTo,
   invitationDocument,
   invitationFile,
   readInvitation,

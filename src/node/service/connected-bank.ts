@@ -31,7 +31,7 @@ import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
-import { openForwarding } from './reconfiguration.js';
+import { configurationsUpTo, openForwarding } from './reconfiguration.js';
 import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
@@ -48,9 +48,6 @@ const MAX_LOGGED_FLAPS = 8;
  */
 export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration): string =>
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
-
-const genesisIdOf = ({ previous, manifest }: ConsortiumConfiguration): Uint8Array =>
-  previous ? genesisIdOf(previous) : manifest.consortiumId;
 
 /**
  * Loads the factory for a kind of transport.
@@ -127,7 +124,7 @@ export async function openConnectedBank(
     };
     const cosigner = 'endorse' in identity ? null : new Cosigner(manifest, bank, identity, history);
     if (scheme) {
-      const genesisId = genesisIdOf(session.consortium);
+      const genesisId = configurationsUpTo(session.consortium)[0]!.manifest.consortiumId;
       const sign = (epoch: number) =>
         node instanceof Node ? cosigner!.sign(epoch, genesisId) : node.cosign(epoch);
       const topic = postQuantumTopic({ manifest, genesisId }, scheme, config.results, sign);

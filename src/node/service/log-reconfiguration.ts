@@ -20,7 +20,11 @@ import type { ReplicaHost } from '../replication/replica-host.js';
 import type { PeerTransport } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
-import { type ConsortiumConfiguration, writeLogReconfiguration } from './reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  writeLogReconfiguration,
+} from './reconfiguration.js';
 
 /** The parts of a node's setup that its log needs. */
 interface LogSetup {
@@ -30,9 +34,10 @@ interface LogSetup {
 }
 
 /** Returns the manifests under which the log ran before this configuration, oldest first. */
-function predecessorsOf({ previous }: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
-  if (!previous || previous.chain.epoch < (config.replication?.firstEpoch ?? 0)) return [];
-  return [...predecessorsOf(previous, config), previous.manifest];
+function predecessorsOf(consortium: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
+  const firstEpoch = config.replication?.firstEpoch ?? 0;
+  const earlier = configurationsUpTo(consortium).slice(0, -1);
+  return earlier.filter(({ chain }) => chain.epoch >= firstEpoch).map(({ manifest }) => manifest);
 }
 
 /** Returns whether this bank was removed from the log under an earlier manifest, and has been added again. */

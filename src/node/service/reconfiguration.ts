@@ -68,6 +68,10 @@ export function readManifestFile(file: string, suite: Suite): Manifest {
   return asInput(file, () => readManifest(json, suite));
 }
 
+/** Returns all configurations up to this one, oldest first. */
+export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumConfiguration[] =>
+  last.previous ? [...configurationsUpTo(last.previous), last] : [last];
+
 /** Returns the configuration of a genesis manifest. */
 export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({
   manifest,

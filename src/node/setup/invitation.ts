@@ -21,6 +21,7 @@ import {
 } from '../service/config.js';
 import {
   type ConsortiumConfiguration,
+  configurationsUpTo,
   genesisConfiguration,
   nextConfiguration,
   reconfigurationFile,
@@ -49,10 +50,6 @@ export const invitationFile = (exchange: string): string => join(exchange, 'invi
 
 /** Returns the path at which members publish the signed reconfiguration for the joining bank. */
 export const admissionFile = (exchange: string): string => join(exchange, 'reconfiguration.json');
-
-/** Returns all configurations up to this one, oldest first. */
-export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumConfiguration[] =>
-  last.previous ? [...configurationsUpTo(last.previous), last] : [last];
 
 /** Returns the invitation that a member writes for a bank that gets these roles. */
 export function invitationDocument(
