@@ -17,7 +17,7 @@ export { defineSchema } from './data/schema/schema-json.js';
 export type { BankDataset, ReconcileOptions } from './protocol/local/options.js';
 export type { Reconcile, ResultRules } from './protocol/local/result-rules.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
-export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
+export { verifySeal } from './protocol/seal/verify-seal.js';
 export { reconcile } from './reconcile.js';
 export type { ReconcileOutcome } from './report/model/dry-run-report.js';
 export type {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { sealOverSeals } from 'concordat';
+import { sealOverSeals } from 'concordat/verify';
 import { PARTITIONS } from './schema.mjs';
 
 const [folder = 'out/partitions'] = process.argv.slice(2);

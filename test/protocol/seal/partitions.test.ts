@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
-import { Dataset, defineSchema, partition, sealOverSeals, verifyPartitions } from '../../../src/index.js';
+import { Dataset, defineSchema, partition } from '../../../src/index.js';
 import {
   checkSeal,
   defaultSuite,
@@ -11,6 +11,7 @@ import {
   sealDocument,
 } from '../../../src/protocol/index.js';
 import { resultRulesOf } from '../../../src/protocol/local/result-rules.js';
+import { sealOverSeals, verifyPartitions } from '../../../src/protocol/seal/verify-seal.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
 import { readCsv } from '../../../src/sources/index.js';

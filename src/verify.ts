@@ -1,0 +1,17 @@
+/**
+ * Offline verification for auditors. Every function takes parsed JSON documents, and throws a `ConcordatError` if they are not
+ * valid. This entry point runs in browsers, and contains no code that runs a bank.
+ *
+ * @categoryDescription Seals
+ * Verify the signed record of an epoch.
+ * @categoryDescription Receipts
+ * Verify what a sealed result says about one key.
+ * @categoryDescription Partitions
+ * Combine and verify the seals of a table that was reconciled in parts.
+ * @module concordat/verify
+ */
+export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
+export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
+export { type VerifiedReceipt, verifyReceipt } from './protocol/seal/receipts/check-receipt.js';
+export type { VerifiedSeal } from './protocol/seal/seal.js';
+export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
