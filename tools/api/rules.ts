@@ -1,0 +1,111 @@
+// The rules for the public API: its size, its tags and its examples. CONTRIBUTING.md explains them.
+import type { Declaration, Surface } from './surface.js';
+
+/** The most names that the root entry point may export. */
+export const MAX_ROOT_NAMES = 30;
+
+/** The most names in all. The project's budget is 450, of which 50 are reserved for features to come. */
+export const MAX_NAMES = 400;
+
+/** The main names of each subpath, which need an example. In the root, every function and class needs one. */
+const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
+  'concordat/verify': ['verifySeal', 'verifyReceipt'],
+  'concordat/protocol': ['Bank'],
+  'concordat/node': ['openBank', 'secureTransport'],
+  'concordat/sim': ['simulate', 'defineAdversary'],
+};
+
+const isRoot = ({ name }: Surface): boolean => !name.includes('/');
+
+/** Returns the distinct public declarations. */
+export const publicDeclarations = (surfaces: readonly Surface[]): Set<Declaration> =>
+  new Set(surfaces.flatMap(({ exports }) => [...exports.values()]));
+
+/** Returns the stability tags of a declaration, without repetitions. */
+export const stabilityOf = ({ docstring }: Declaration): string[] => [
+  ...new Set(docstring.match(/(?<=^|\s)@(stable|experimental)\b/g)),
+];
+
+/** Returns a message for each budget that the API exceeds. */
+export function budgetProblems(surfaces: readonly Surface[]): string[] {
+  const problems: string[] = [];
+  const inRoot = surfaces.find(isRoot)?.exports.size ?? 0;
+  const total = publicDeclarations(surfaces).size;
+  if (inRoot > MAX_ROOT_NAMES) problems.push(`the root has ${inRoot} names, more than ${MAX_ROOT_NAMES}`);
+  if (total > MAX_NAMES) problems.push(`the package has ${total} names, more than ${MAX_NAMES}`);
+  return problems;
+}
+
+/** Returns a message for each missing or contradictory tag in one entry point among `all`. */
+export function tagProblems(surface: Surface, all: readonly Surface[]): string[] {
+  const problems: string[] = [];
+  if (/@module (\S+)/.exec(surface.docstring)?.[1] !== surface.name)
+    problems.push(`the first comment needs @module ${surface.name}`);
+  for (const [name, declaration] of surface.exports) {
+    if (stabilityOf(declaration).length !== 1)
+      problems.push(`${name} needs exactly one of @stable and @experimental`);
+    // Members of a namespace are listed on its page and need no category.
+    if (name.includes('.')) continue;
+    const category = /@category +([^@\n]+)/.exec(declaration.docstring)?.[1]?.trim();
+    const exporters = all.filter(({ exports }) => exports.get(name) === declaration);
+    if (category === undefined) problems.push(`${name} needs a @category`);
+    else if (!exporters.some((exporter) => describedCategories(exporter).includes(category)))
+      problems.push(`${name} is in the category "${category}", which needs a @categoryDescription`);
+  }
+  return problems;
+}
+
+/** Returns the categories that an entry point describes. The name is on the tag's line and the text below it. */
+const describedCategories = ({ docstring }: Surface): string[] =>
+  [...docstring.matchAll(/@categoryDescription +(.+)\n\s*[^@\s]/g)].map(([, name]) => name!.trim());
+
+/** Returns a message for each experimental declaration that the signature of a stable one exposes. */
+export function stabilityProblems({ exports }: Surface): string[] {
+  const problems: string[] = [];
+  for (const [name, start] of exports) {
+    if (!stabilityOf(start).includes('@stable')) continue;
+    const paths = new Map([[start, name]]);
+    // The loop also visits the declarations that it adds.
+    for (const [declaration, path] of paths) {
+      if (declaration === start || !declaration.isPublic) {
+        for (const next of declaration.stableMentions)
+          if (!paths.has(next)) paths.set(next, `${path} > ${next.name}`);
+      } else if (stabilityOf(declaration).includes('@experimental'))
+        problems.push(`${name} is stable but exposes an experimental name: ${path}`);
+    }
+  }
+  return problems;
+}
+
+/** Returns the output that an example's comments promise, as in `console.log(…); // this`. */
+export const promisedOutput = (code: string): string[] =>
+  [...code.matchAll(/^ *console\.log\(.*\); \/\/ (.+)$/gm)].map(([, printed]) => printed!);
+
+/** Returns the code of a declaration's examples that are whole programs and promise some output. */
+export const runnableExamples = ({ docstring }: Declaration): string[] =>
+  [...docstring.matchAll(/^```ts\n(.*?)^```$/gms)]
+    .map(([, code]) => code!)
+    .filter((code) => /^import /m.test(code) && promisedOutput(code).length > 0);
+
+/** Returns the names of an entry point that must have a runnable example. */
+export function namesNeedingExamples(surface: Surface): string[] {
+  const kinds = isRoot(surface) ? ['function', 'class'] : ['namespace'];
+  const byKind = [...surface.exports].filter(([, { kind }]) => kinds.includes(kind)).map(([name]) => name);
+  return [...(MAIN_NAMES[surface.name] ?? []), ...byKind];
+}
+
+/** Returns a message for each required example that is missing. */
+export function exampleProblems(surface: Surface): string[] {
+  const problems: string[] = [];
+  for (const name of namesNeedingExamples(surface)) {
+    const declaration = surface.exports.get(name);
+    if (!declaration) problems.push(`${name} is listed as a main name but is not exported`);
+    else if (runnableExamples(declaration).length === 0)
+      problems.push(
+        `${name} needs an @example that imports what it uses and has "console.log(…); // output"`,
+      );
+  }
+  if (![...surface.exports.values()].some((declaration) => runnableExamples(declaration).length > 0))
+    problems.push('the main function or class needs a runnable @example');
+  return problems;
+}
