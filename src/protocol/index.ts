@@ -225,6 +225,7 @@ export {
   type SealDocument,
   sealDocument,
 } from './seal/documents.js';
+export { loadManifest } from './seal/load-manifest.js';
 export {
   checkPartitions,
   type PartitionsDocument,
@@ -244,6 +245,7 @@ export {
   sealedEpochCodec,
 } from './seal/sealed-epoch.js';
 export { verifySeal } from './seal/verify-seal.js';
+export { loadSuite } from './signing/load-suite.js';
 export type { Slot } from './signing/slot.js';
 export {
   PROTOCOL_VERSION,

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
-import { loadSuite } from '../../src/protocol/local/options.js';
+import { loadSuite } from '../../src/protocol/signing/load-suite.js';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 import { PACKAGE, runtimePackages } from './installed.js';

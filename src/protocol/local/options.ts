@@ -1,7 +1,5 @@
 // The options that `reconcile` and the simulator share, and their validation.
-import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
@@ -17,8 +15,8 @@ import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../config/proof-t
 import { expectTolerance, maxFaults } from '../config/quorum.js';
 import { oprfCost } from '../oprf/messages.js';
 import type { OprfLimits } from '../oprf/terms.js';
+import { loadSuite } from '../signing/load-suite.js';
 import type { Suite } from '../signing/suite.js';
-import { defaultSuite } from '../signing/suite.js';
 import { choiceOption, integerOption, optionError } from './option-error.js';
 import type { DryRunProver } from './proof-host.js';
 import { describeRules, expectFunctions, type ResultRules, resultRulesOf } from './result-rules.js';
@@ -225,11 +223,6 @@ export async function setUpDryRun(
     parameters,
     onProgress,
   };
-}
-
-/** Loads the cryptographic backends. Only the `private` profile loads libsodium. */
-export async function loadSuite({ profile }: ProfileOptions): Promise<Suite> {
-  return defaultSuite(await loadBls(), profile === 'private' ? await loadRistretto() : undefined);
 }
 
 function proverOf(
