@@ -80,15 +80,15 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from './decisions/simulate-decision.js';
-export type { CrashPoint } from './hosts/host.js';
-export { Simulation } from './hosts/simulation.js';
 export type {
   OprfCrashPoint,
   Outage,
   PlannedRun,
+  SimulatedConsortiumOptions,
   SimulatedOprfOptions,
-  SimulationOptions,
-} from './hosts/simulation-options.js';
+} from './hosts/consortium-options.js';
+export type { CrashPoint } from './hosts/host.js';
+export { SimulatedConsortium as Simulation } from './hosts/simulated-consortium.js';
 export type { CheckerFacts, PrivacyFacts } from './invariants/facts.js';
 export { InvariantChecker } from './invariants/invariant-checker.js';
 export {
@@ -118,3 +118,8 @@ export {
 export type { BaselineOptions } from './run/run.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';
 export { type SimulateDatasetsOptions, simulateDatasets } from './run/simulate-datasets.js';
+export {
+  createTestConsortium,
+  type TestConsortium,
+  type TestConsortiumOptions,
+} from './run/test-consortium.js';

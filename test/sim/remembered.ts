@@ -95,5 +95,5 @@ export const { simulate } = await import('../../src/sim/run/simulate.js');
 export const { reconcile } = await import('../../src/reconcile.js');
 export const { simulateDatasets } = await import('../../src/sim/run/simulate-datasets.js');
 export const { runConsortium } = await import('../../src/sim/run/run.js');
-export const { Simulation } = await import('../../src/sim/hosts/simulation.js');
+export const { SimulatedConsortium } = await import('../../src/sim/hosts/simulated-consortium.js');
 export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/load.js');

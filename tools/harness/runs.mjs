@@ -9,7 +9,7 @@ import { loadTransport } from '../../dist/node/service/connected-bank.js';
 import { drawKeys } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';
-import { Simulation } from '../../dist/sim/hosts/simulation.js';
+import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { importTestModule } from '../import-test-module.mjs';
 
@@ -264,7 +264,7 @@ export async function wire(testbed, options) {
     ]);
   }
   await testbed.stopAndVerify();
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema: consortium.manifest.schema,
     banks: members.map(({ id, index }) => ({ id, dataset: real[0][0][index] })),
     faults: 1,

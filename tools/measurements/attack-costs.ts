@@ -10,15 +10,13 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import type { Dataset } from '../../src/data/index.js';
 import { defaultSuite } from '../../src/protocol/index.js';
-import {
-  type Adversary,
-  adversaries,
-  createConsortium,
-  generate,
-  networkPreset,
-  Random,
-  Simulation,
-} from '../../src/sim/index.js';
+import { createConsortium } from '../../src/protocol/local/consortium.js';
+import { Random } from '../../src/protocol/local/random.js';
+import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import type { Adversary } from '../../src/sim/adversaries/adversary.js';
+import { generate } from '../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
 import { printHeader, printRow } from './markdown.js';
 
 const { only, records, seeds } = parseArgs({
@@ -70,7 +68,7 @@ const consortium = createConsortium({
 function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Dataset[])[], seed = 1) {
   const sent = BANKS.map(() => 0);
   let buffered = 0;
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     faults: 1,
     network,

@@ -17,7 +17,10 @@ import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { nodeClock } from '../../dist/node/host/clock.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
 import { defaultSuite } from '../../dist/protocol/index.js';
-import { createConsortium, networkPreset, Random, Simulation } from '../../dist/sim/index.js';
+import { createConsortium } from '../../dist/protocol/local/consortium.js';
+import { Random } from '../../dist/protocol/local/random.js';
+import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
+import { networkPreset } from '../../dist/sim/network/presets.js';
 import { importTestModule } from '../import-test-module.mjs';
 
 const { datasetsOf, idsOf } = await importTestModule('campaign/epochs/inputs.ts');
@@ -146,7 +149,7 @@ async function measure() {
   console.log(
     `\n${backend}, ${used} threads at the client, ${availableParallelism()} cores, load ${load} before; the client's file has ${size} bytes.`,
   );
-  const { traffic } = new Simulation({
+  const { traffic } = new SimulatedConsortium({
     schema,
     suite,
     faults: 1,

@@ -19,6 +19,7 @@ import { columnStatistics } from '../../src/data/records/statistics.js';
 import { Dataset, defineSchema } from '../../src/index.js';
 import type { Profile } from '../../src/protocol/index.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
+import { Random } from '../../src/protocol/local/random.js';
 import { oprfCost } from '../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec } from '../../src/protocol/oprf/transcript.js';
 import { draftSalt, saltedRoot } from '../../src/protocol/proposal/draft.js';
@@ -26,10 +27,12 @@ import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../../src/protocol/seal/seal.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
+import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { combineAdversaries } from '../../src/sim/adversaries/combine.js';
 import { guessingAttack } from '../../src/sim/adversaries/strategies/guessing.js';
-import type { Adversary } from '../../src/sim/index.js';
-import { adversaries, networkPreset, Random, Simulation } from '../../src/sim/index.js';
+import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../../test/sim/confidentiality/guess-search.js';
 import { printHeader, printRow } from './markdown.js';
 
@@ -131,7 +134,7 @@ function run(
   afterEpoch?: (epochs: Epoch[]) => void,
 ): Epoch[] {
   let sent: Epoch['sent'][number][] = [];
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     banks: datasetsIn(0).map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: FAULTS,

@@ -13,7 +13,8 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../dist/protocol/index.js';
-import { adversaries, simulate } from '../../dist/sim/index.js';
+import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
+import { simulate } from '../../dist/sim/run/simulate.js';
 import { openProver } from '../../dist/zk/index.js';
 import { importTestModule } from '../import-test-module.mjs';
 

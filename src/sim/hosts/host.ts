@@ -2,7 +2,7 @@
  * Simulated hosts: the part of a node that connects a sans-IO state machine to a disk, timers and the network.
  *
  * {@link Host} has what all of them share. `BankNode` and `OprfNode` in this folder host the reconciliation protocol, and
- * `Simulation` runs a consortium of them through its epochs. The hosts of replicas and voters are in `sim/replication` and
+ * `SimulatedConsortium` runs a consortium of them through its epochs. The hosts of replicas and voters are in `sim/replication` and
  * `sim/decisions`.
  */
 

@@ -11,8 +11,8 @@ import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adv
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
+import type { OprfCrashPoint } from './consortium-options.js';
 import { completedBeforeCrash, Host } from './host.js';
-import type { OprfCrashPoint } from './simulation-options.js';
 
 /** The OPRF state that a bank's host persists. */
 export interface OprfStorage {

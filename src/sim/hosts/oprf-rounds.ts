@@ -17,8 +17,8 @@ import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import { type NodeEffects, observeNode, SILENT_NODE, World } from '../network/world.js';
+import type { SimulatedOprfOptions } from './consortium-options.js';
 import { OprfNode, type OprfNodeOptions, type OprfStorage } from './oprf-node.js';
-import type { SimulatedOprfOptions } from './simulation-options.js';
 
 /** The options of {@link OprfRounds}. */
 export interface OprfRoundsOptions {

@@ -14,7 +14,7 @@ import type { EpochReport, Report, Timeline } from '../../report/model/report.js
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
-import { Simulation } from '../hosts/simulation.js';
+import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
 import type { NetworkModel } from '../network/network.js';
@@ -47,7 +47,7 @@ export interface RunOptions extends DryRunSetup {
 /** A finished simulated run. */
 export interface Run extends FinishedRun {
   readonly report: Report;
-  readonly simulation: Simulation;
+  readonly simulation: SimulatedConsortium;
   readonly timeline: Timeline;
 }
 
@@ -75,7 +75,7 @@ export function runConsortium(options: RunOptions): Run {
   const byEpoch: EpochReport[] = [];
   let delivered = 0;
   let oprfMessages = 0;
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     banks,
     faults,

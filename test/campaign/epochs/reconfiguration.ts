@@ -17,7 +17,7 @@ import {
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import type { Simulation } from '../../../src/sim/hosts/simulation.js';
+import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkOf } from './draw-scenario.js';
 import { parametersOf } from './inputs.js';
 import { honestOf, type Scenario } from './scenario.js';
@@ -49,7 +49,7 @@ export class ReconfigurationRun {
    * @param spare returns this many further keys, always the same ones
    */
   constructor(
-    private readonly simulation: Simulation,
+    private readonly simulation: SimulatedConsortium,
     private readonly scenario: Scenario,
     private readonly suite: Suite,
     private readonly genesisKeys: readonly BankKeys[],
@@ -117,7 +117,7 @@ export class ReconfigurationRun {
    * Checks that a joining bank, which replays the history from genesis, reaches the chain state of the
    * existing banks.
    */
-  follow(next: Simulation): string[] {
+  follow(next: SimulatedConsortium): string[] {
     const history = this.#historyOf(this.#honest[0]!);
     history.reconfigure(this.#reconfiguration!);
     const { scenario } = this.#next;
@@ -213,7 +213,7 @@ export class ReconfigurationRun {
     return history;
   }
 
-  #sealAll(history: ConfigurationHistory, simulation: Simulation, bank: number): void {
+  #sealAll(history: ConfigurationHistory, simulation: SimulatedConsortium, bank: number): void {
     const codec = sealedEpochCodec(simulation.consortium.manifest.size);
     for (const epoch of simulation.sealedEpochs(bank)) history.addEpoch(decode(codec, epoch));
   }

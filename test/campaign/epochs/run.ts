@@ -9,8 +9,8 @@ import { methodsOf } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js';
-import { Simulation } from '../../../src/sim/hosts/simulation.js';
-import type { SimulationOptions } from '../../../src/sim/hosts/simulation-options.js';
+import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { violationOf } from '../campaign.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { checkCost, costOf } from './costs.js';
@@ -112,7 +112,7 @@ export class EpochCampaign {
   #check(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
     const { banks, epochs, reconfiguration } = scenario;
     const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
-    const simulation = new Simulation(this.#optionsOf(first, acted));
+    const simulation = new SimulatedConsortium(this.#optionsOf(first, acted));
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
     if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
     if (!reconfiguration || !records.at(-1)!.complete || violations.length > 0) return violations;
@@ -124,7 +124,7 @@ export class EpochCampaign {
     }
     const { term, faults } = change.agree();
     if (!term) return [...violations, ...faults];
-    const next = new Simulation(this.#optionsOf(term, acted), simulation);
+    const next = new SimulatedConsortium(this.#optionsOf(term, acted), simulation);
     violations.push(...faults, ...this.#runEpochs(next, term.scenario, epochs, 1, records));
     this.#reconfigured = true;
     return [...violations, ...change.follow(next)];
@@ -139,7 +139,7 @@ export class EpochCampaign {
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
     const options = this.#optionsOf(term, new Set());
     const [first, ...later] = records.map(({ datasets }) => datasets);
-    const twin = new Simulation({
+    const twin = new SimulatedConsortium({
       ...options,
       banks: options.banks.map(({ id }, i) => ({ id, dataset: first![i]! })),
       adversaries: new Map(),
@@ -155,7 +155,7 @@ export class EpochCampaign {
   #optionsOf(
     { scenario, ids, keys, consortium, chain }: Configuration,
     acted: Set<string>,
-  ): SimulationOptions {
+  ): SimulatedConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     return {
       schema,
@@ -195,7 +195,7 @@ export class EpochCampaign {
 
   /** Runs epochs until one does not complete, and returns all violations of this simulation so far. */
   #runEpochs(
-    simulation: Simulation,
+    simulation: SimulatedConsortium,
     scenario: Scenario,
     from: number,
     count: number,
@@ -215,7 +215,11 @@ export class EpochCampaign {
   }
 
   /** Checks that the evidence held by honest banks verifies. */
-  #checkEvidence(simulation: Simulation, { evidence }: EpochRecord, honest: readonly number[]): string[] {
+  #checkEvidence(
+    simulation: SimulatedConsortium,
+    { evidence }: EpochRecord,
+    honest: readonly number[],
+  ): string[] {
     const { manifest } = simulation.consortium;
     const held = new Map(
       honest.flatMap((bank) => evidence[bank]!.map((e): [number, Evidence] => [e.accused, e])),

@@ -4,7 +4,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { abridgeTable, isAbridged, restoreTable } from '../../../src/data/conflict/abridged.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
-import { Random } from '../../../src/sim/index.js';
+import { Random } from '../../../src/protocol/local/random.js';
 
 function tableOf(inputs: number, count: number, versions: number, rateLimit: number, seed = 1) {
   const random = new Random(seed);

@@ -4,14 +4,9 @@ import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import {
-  type AuditDocument,
-  ENGINE_NAMES,
-  exportAudit,
-  MemoryStore,
-  replicaSetup,
-  verifyAuditDocument,
-} from '../../../src/replication/index.js';
+import { type AuditDocument, exportAudit } from '../../../src/replication/operations/audit-export.js';
+import { ENGINE_NAMES, replicaSetup, verifyAuditDocument } from '../../../src/replication/setup.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
 import { dryRunConsortium } from '../../../src/sim/comparison/workload.js';
 import { PAYMENT_MACHINE, tally } from '../../../src/sim/replication/payments.js';
 import { concordat, refusal } from '../../cli/built.js';

@@ -7,17 +7,13 @@ import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import {
-  type AuditDocument,
-  ENGINE_NAMES,
-  MemoryStore,
-  replicaSetup,
-  type StateMachine,
-  verifyAuditDocument,
-} from '../../../src/replication/index.js';
 import { refusalOf } from '../../../src/replication/operations/admission.js';
+import type { AuditDocument } from '../../../src/replication/operations/audit-export.js';
 import { CONSENT_KIND } from '../../../src/replication/operations/configuration.js';
 import { signBatch } from '../../../src/replication/operations/operation.js';
+import type { StateMachine } from '../../../src/replication/operations/state-machine.js';
+import { ENGINE_NAMES, replicaSetup, verifyAuditDocument } from '../../../src/replication/setup.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
 import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 

@@ -7,7 +7,7 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import { Simulation } from '../../../src/sim/hosts/simulation.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 
 let suite: Suite;
@@ -25,10 +25,10 @@ const datasets = generate({
   honest: [0, 1, 2, 3],
 }).datasets;
 
-function build(adversaries: Map<number, Adversary>, parameters = {}, data = datasets): Simulation {
+function build(adversaries: Map<number, Adversary>, parameters = {}, data = datasets): SimulatedConsortium {
   const named = data.map((dataset, i) => ({ id: `bank-${i}`, dataset }));
   const options = { schema: data[0]!.schema, banks: named, faults: 1, adversaries, network, suite, seed: 5 };
-  return new Simulation({ ...options, parameters });
+  return new SimulatedConsortium({ ...options, parameters });
 }
 
 /** The leader of view 0 of every simulation here: one seed, one schedule. */

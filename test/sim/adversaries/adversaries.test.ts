@@ -23,7 +23,7 @@ import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 const BANKS = 4;
@@ -46,8 +46,8 @@ function simulation(
   byzantine: ReadonlyMap<number, Adversary>,
   seed: number,
   datasets: readonly Dataset[],
-): InstanceType<typeof Simulation> {
-  return new Simulation({
+): InstanceType<typeof SimulatedConsortium> {
+  return new SimulatedConsortium({
     schema: PAYMENTS,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: 1,

@@ -14,7 +14,7 @@ import {
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls());
 export const BANKS = 4;
@@ -32,7 +32,7 @@ export function simulation(
   byzantine: ReadonlyMap<number, Adversary> = new Map(),
   onSend: (from: number, to: number, bytes: Uint8Array) => void = () => {},
 ) {
-  return new Simulation({
+  return new SimulatedConsortium({
     schema: PAYMENTS,
     banks: DATASETS.datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: 1,

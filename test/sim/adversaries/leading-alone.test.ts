@@ -6,7 +6,7 @@ import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { ScheduleChecker } from '../../../src/sim/invariants/leader-schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { FACTS } from '../invariants/checker-fixture.js';
-import { Simulation } from '../remembered.js';
+import { SimulatedConsortium } from '../remembered.js';
 import { BANKS, DATASETS, leader, suite } from './attack-fixture.js';
 
 const wayOf = (way: string) =>
@@ -20,7 +20,7 @@ const wayOf = (way: string) =>
 
 /** Two epochs of banks that hold the same, the first of which the Byzantine bank leads. */
 function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: readonly string[] } {
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema: PAYMENTS,
     banks: DATASETS.datasets.map((_, i) => ({ id: `bank-${i}`, dataset: DATASETS.datasets[0]! })),
     faults: 1,

@@ -4,7 +4,7 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 
@@ -18,7 +18,7 @@ function epoch(banks: number, faults: number) {
     const views: number[] = [];
     let agreed = 0;
     let now = (): number => 0;
-    const simulation = new Simulation({
+    const simulation = new SimulatedConsortium({
       schema,
       banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
       faults,

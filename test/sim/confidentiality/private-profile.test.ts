@@ -7,7 +7,7 @@ import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Simulation } from '../remembered.js';
+import { SimulatedConsortium } from '../remembered.js';
 import { suite } from '../run/disputed-fixture.js';
 import { GuessSearch, type Intercepted } from './guess-search.js';
 
@@ -41,7 +41,7 @@ interface Setup {
 function consortium({ profile, own, strategy, parameters = {} }: Setup) {
   const epochs: Intercepted[] = [];
   let sent: Intercepted['sent'][number][] = [];
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema: ACCOUNTS,
     banks: own.map((each, i) => ({ id: `bank-${i}`, dataset: datasetOf(each) })),
     faults: 1,

@@ -14,7 +14,7 @@ import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 /** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */
 export const suite = defaultSuite(await loadRememberingBls());
@@ -84,7 +84,7 @@ export function runCell(cell: Cell): ObservedRun {
     honest,
   });
   const attackers = places.map((bank, i) => observed(bank, resolveAdversary(mix[i % mix.length]!)));
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     banks: datasets.map((dataset, i) => ({ id: idOf(i), dataset })),
     faults,

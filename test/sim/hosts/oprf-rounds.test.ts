@@ -1,28 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { keysFrom } from '../../../src/protocol/local/consortium.js';
+import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
 import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/run-tables.js';
+import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
+import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
 import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';
-import {
-  type Adversary,
-  adversaries,
-  type Consortium,
-  createConsortium,
-  type EpochRecord,
-  networkPreset,
-  Random,
-  resolveAdversary,
-  type SimulateOptions,
-  Simulation,
-  simulate,
-} from '../../../src/sim/index.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { type SimulateOptions, simulate } from '../../../src/sim/run/simulate.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
@@ -121,7 +115,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       const ids = manifest.banks.map(({ id }) => id);
       const same = { schema: manifest.schema, faults: 1, suite, oprf: AMPLE };
       const keys = secrets.map((each) => keysFrom(suite.bls, each));
-      const next = new Simulation(
+      const next = new SimulatedConsortium(
         {
           ...same,
           consortium: createConsortium({

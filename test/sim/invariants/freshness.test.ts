@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { Simulation } from '../../../src/sim/hosts/simulation.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { FreshnessChecker } from '../../../src/sim/invariants/freshness.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -40,7 +40,7 @@ describe('the checker of freshness', () => {
 it('a leader that stays in an old run and names endless others costs one view, and is no input', () => {
   const { schema, datasets } = DATASETS;
   const refused = new Set<string>();
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: 1,

@@ -8,7 +8,7 @@ import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 
@@ -48,7 +48,7 @@ function epoch(
     honest,
     random,
   });
-  const simulation = new Simulation({
+  const simulation = new SimulatedConsortium({
     schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,

@@ -9,10 +9,10 @@ import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
-import type { SimulatedOprfOptions } from '../../../src/sim/hosts/simulation-options.js';
+import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
 import type { NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls(), await loadRistretto());
 
@@ -81,7 +81,7 @@ export interface Setup {
 export function simulationOf(
   datasets: readonly Dataset[],
   setup: Setup = {},
-): InstanceType<typeof Simulation> {
+): InstanceType<typeof SimulatedConsortium> {
   const {
     faults = Math.floor((datasets.length - 1) / 3),
     byzantine = {},
@@ -90,7 +90,7 @@ export function simulationOf(
     network,
   } = setup;
   const { onSend, onOutput } = setup;
-  return new Simulation({
+  return new SimulatedConsortium({
     schema: datasets[0]!.schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,
@@ -114,7 +114,7 @@ export function simulationOf(
 
 /** The results of one simulated epoch. */
 export interface Ran {
-  readonly simulation: InstanceType<typeof Simulation>;
+  readonly simulation: InstanceType<typeof SimulatedConsortium>;
   readonly record: EpochRecord;
   readonly honest: readonly number[];
   /** The outputs of each bank, honest or Byzantine. */

@@ -12,7 +12,7 @@ import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, Simulation, simulate, simulateDatasets } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium, simulate, simulateDatasets } from '../remembered.js';
 
 const schema = defineSchema({
   name: 'prices',
@@ -170,7 +170,7 @@ describe('a function that is not deterministic', () => {
   /** An epoch of four honest banks; `calls` counts how often a result was computed before. */
   async function epoch(change: (root: Uint8Array, calls: number) => Uint8Array) {
     let calls = 0;
-    const simulation = new Simulation({
+    const simulation = new SimulatedConsortium({
       schema,
       banks: Object.entries(datasets).map(([id, dataset]) => ({ id, dataset })),
       faults: 1,

@@ -9,7 +9,7 @@ import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
-import { loadRememberingBls, Simulation, simulate } from '../remembered.js';
+import { loadRememberingBls, SimulatedConsortium, simulate } from '../remembered.js';
 import { expectSound } from './sound-report.js';
 
 const suite = defaultSuite(await loadRememberingBls());
@@ -165,7 +165,7 @@ describe('the seed', () => {
         random: new Random(1),
         honest: [0, 1, 2],
       });
-      const run = new Simulation({
+      const run = new SimulatedConsortium({
         schema: PAYMENTS,
         banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
         faults: 1,
@@ -215,7 +215,7 @@ describe('several epochs', () => {
       random: new Random(1),
       honest: [0],
     });
-    const run = new Simulation({
+    const run = new SimulatedConsortium({
       schema: PAYMENTS,
       banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
       faults: 1,

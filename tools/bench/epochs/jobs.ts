@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import type { Report, SimulateOptions } from '../../../src/sim/index.js';
+import type { Report } from '../../../src/report/model/report.js';
+import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 import { canChangeDatasets, latency, SHARE } from './latency.js';

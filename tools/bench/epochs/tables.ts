@@ -1,7 +1,7 @@
 // The rows of the comparison and their goals. The goals were set relative to commit 7a9596e.
 import { join } from 'node:path';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
-import type { SimulateOptions } from '../../../src/sim/index.js';
+import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
 import { duration, times } from '../table.js';
 import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
 import type { Figures, Run } from './jobs.js';

@@ -7,7 +7,8 @@ import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
 import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { BATCH_SIZE, type EngineName, replicaSetup } from '../../../src/replication/index.js';
+import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
+import { type EngineName, replicaSetup } from '../../../src/replication/setup.js';
 import { dryRunConsortium, paymentsOf } from '../../../src/sim/comparison/workload.js';
 import { PAYMENT_MACHINE } from '../../../src/sim/replication/payments.js';
 

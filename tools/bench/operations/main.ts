@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { ENGINE_NAMES } from '../../../src/replication/index.js';
+import { ENGINE_NAMES } from '../../../src/replication/setup.js';
 import { byteSize } from '../../../src/report/text/numbers.js';
 import { compare } from '../../../src/sim/comparison/compare.js';
 import { describeHost } from '../machine.js';

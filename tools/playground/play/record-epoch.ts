@@ -10,7 +10,7 @@ import { counted, grouped, groupedText, percent } from '../../../src/report/text
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
-import { Simulation } from '../../../src/sim/hosts/simulation.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
 import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
@@ -102,7 +102,7 @@ export function recordEpoch(
     ...(PLAIN_MEANINGS[label] && { meaning: PLAIN_MEANINGS[label] }),
   }));
   const outputs: { at: number; bank: number; output: Output }[] = [];
-  const simulation: Simulation = new Simulation({
+  const simulation: SimulatedConsortium = new SimulatedConsortium({
     ...options,
     schema: data.schema,
     faults: manifest.faults,

@@ -5,7 +5,8 @@ import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { type Clock, nodeClock, ReplicaHost, tlsTransport } from '../../../../src/node/index.js';
 import { SqliteStore } from '../../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../../src/protocol/signing/suite.js';
-import { type EngineName, replicaSetup, type StateMachine } from '../../../../src/replication/index.js';
+import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
+import { type EngineName, replicaSetup } from '../../../../src/replication/setup.js';
 import { dryRunConsortium } from '../../../../src/sim/comparison/workload.js';
 import { type Counts, driver, KEY_LENGTH, type Load, SERVERS } from './cluster.js';
 

@@ -35,9 +35,9 @@ import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
 import { type NodeEffects, observeNode, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
+import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
 import type { CrashPoint } from './host.js';
 import { OprfRounds } from './oprf-rounds.js';
-import type { PlannedRun, SimulationOptions } from './simulation-options.js';
 import { withVoteRoute } from './vote-route.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */
@@ -50,7 +50,7 @@ const MAX_EVENTS_PER_PAIR = 20_000;
  * invariant checker. The run is deterministic, so the same options and seed give the same trace, byte for
  * byte.
  */
-export class Simulation {
+export class SimulatedConsortium {
   /** The manifest and the secrets of all banks. */
   readonly consortium: Consortium;
   /** The invariant checker, which collects the violations of this run. */
@@ -76,13 +76,13 @@ export class Simulation {
 
   /**
    * Sets up the banks. Under the private profile they obtain their first OPRF outputs here. Nothing else is
-   * sent before the first {@link Simulation.runEpoch}.
+   * sent before the first {@link SimulatedConsortium.runEpoch}.
    * @param previous the simulation under the previous manifest, from which the banks keep their OPRF elements
    * and budget counters
    */
   constructor(
-    private readonly options: SimulationOptions,
-    previous?: Simulation,
+    private readonly options: SimulatedConsortiumOptions,
+    previous?: SimulatedConsortium,
   ) {
     const { schema, banks, faults, adversaries, network, seed } = options;
     this.#random = new Random(seed);
@@ -478,7 +478,7 @@ export class Simulation {
 }
 
 /** The facts for checking the promises of `private`, or undefined if the run is not held to them. */
-function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFacts | undefined {
+function privacyFacts(options: SimulatedConsortiumOptions, manifest: Manifest): PrivacyFacts | undefined {
   if (!(options.checkPrivacy ?? manifest.profile === 'private')) return undefined;
   // The choice is read from the options, not from the manifest, so that a wrong default is found.
   const chosen = options.consortium ? manifest.statistics : options.parameters?.statistics;

@@ -67,8 +67,8 @@ export interface SimulatedOprfOptions extends OprfLimits {
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
 }
 
-/** The options of a {@link Simulation}. */
-export interface SimulationOptions extends ResultRules {
+/** The options of a {@link SimulatedConsortium}. */
+export interface SimulatedConsortiumOptions extends ResultRules {
   /** The schema of all records. */
   readonly schema: Schema;
   /** The name and the dataset of each bank, before any adversary alters it. */

@@ -1,0 +1,81 @@
+import { loadBls } from '../../crypto/bls/load.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
+import type { ProtocolParameters } from '../../protocol/config/parameters.js';
+import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import { createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
+import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
+import { Random } from '../../protocol/local/random.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
+
+/**
+ * The options of {@link createTestConsortium}.
+ * @category Test data
+ * @experimental
+ */
+export interface TestConsortiumOptions {
+  /** The names of the banks, in the order of the manifest. */
+  readonly banks: readonly string[];
+  /** The name of the consortium; `test` by default. */
+  readonly name?: string;
+  /** The schema of all records. Leave it out if the banks only replicate operations or take decisions. */
+  readonly schema?: Schema;
+  /** The number f of Byzantine banks to tolerate; ⌊(n − 1)/3⌋ by default. */
+  readonly faults?: number;
+  /** The parameters of the manifest. Omitted ones have their defaults. */
+  readonly parameters?: Partial<ProtocolParameters>;
+  /** Makes the keys repeatable, and so known to anyone who knows the seed. By default they are random. */
+  readonly seed?: number;
+}
+
+/**
+ * A manifest together with the secret keys of all its banks.
+ * @category Test data
+ * @experimental
+ */
+export interface TestConsortium {
+  /** The manifest, signed by all banks. */
+  readonly manifest: Manifest;
+  /** The secret keys of each bank, in the order of the manifest. */
+  readonly secrets: readonly BankSecrets[];
+}
+
+/**
+ * Creates the keys and the signed manifest of a whole consortium in this process, for tests and examples. The
+ * manifest has the `shared` profile. It is marked as a dry run, because one process has held all keys, so
+ * nothing that is signed under it proves anything to others.
+ *
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ * @example
+ * ```ts
+ * import { createTestConsortium } from 'concordat/sim';
+ *
+ * const { manifest, secrets } = await createTestConsortium({ banks: ['north', 'south', 'east', 'west'] });
+ * console.log(manifest.faults, manifest.quorum, secrets.length); // 1 3 4
+ * ```
+ * @category Test data
+ * @experimental
+ */
+export async function createTestConsortium(options: TestConsortiumOptions): Promise<TestConsortium> {
+  expectKnownOptions(options, {
+    banks: true,
+    name: true,
+    schema: true,
+    faults: true,
+    parameters: true,
+    seed: true,
+  });
+  const { banks: ids, name = 'test', schema, parameters = {}, seed } = options;
+  const areNames = Array.isArray(ids) && ids.every((id) => typeof id === 'string');
+  if (!areNames || ids.length < 1 || ids.length > MAX_BANKS)
+    optionError('banks', `is not a list of 1 to ${MAX_BANKS} names`);
+  if (seed !== undefined) integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
+  const faults = options.faults ?? maxFaults(ids.length);
+  expectTolerance(ids.length, faults);
+  const suite = defaultSuite(await loadBls());
+  // The seeded generator is predictable, so keys without a seed must not come from it.
+  const keys = seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined;
+  const random = new Random(seed ?? freshBytes());
+  return createConsortium({ name, ids, faults, schema, parameters, suite, random, keys });
+}
