@@ -12,7 +12,7 @@ import { type Channel, decodeFrame, encodeFrame } from '../node/host/channels.js
 import { nodeClock, Timers } from '../node/host/clock.js';
 import { readRecords } from '../node/service/data-source.js';
 import type { NodeSetup } from '../node/service/types.js';
-import type { LinkOptions, PeerTransport } from '../node/transport/types.js';
+import type { PeerTransport, TcpOptions, TransportFactory } from '../node/transport/types.js';
 import { Bank } from '../protocol/bank.js';
 import { decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from '../protocol/barrier/status.js';
 import type { ChainState } from '../protocol/config/chain.js';
@@ -86,7 +86,7 @@ export class AttackRun {
   constructor(
     private readonly setup: NodeSetup,
     private readonly secrets: BankSecrets,
-    makeLinks: (options: LinkOptions) => PeerTransport,
+    createTransport: (options: TcpOptions) => TransportFactory,
     private readonly plan: AttackPlan,
   ) {
     const { manifest, chain } = setup.consortium;
@@ -100,12 +100,10 @@ export class AttackRun {
     this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.#violations.add(`${guarantee}: ${text}`),
     );
-    this.#links = makeLinks({
+    this.#links = createTransport({ listen, peers }).links({
       manifest,
       bank,
-      listen,
       identity: secrets,
-      peers: Object.fromEntries(Object.entries(peers).filter(([id]) => ids.includes(id))),
       onEvent: (event) => {
         if (event.type === 'refused') return;
         this.#announced = '';

@@ -76,18 +76,16 @@ export { type DroppedTail, LogFile, type LogIdentity } from './storage/log-file.
 export { nodeProcesses, type Processes, type ProcessIdentity } from './storage/processes.js';
 export { BankStore, type LogState, type StoreOptions } from './storage/store.js';
 export { type StoreReport, verifyStore } from './storage/verify-store.js';
-export { type ConformanceCase, transportConformance } from './transport/conformance/conformance.js';
-export { type LinkLimits, linkLimits } from './transport/limits.js';
+export { transportConformance } from './transport/conformance/conformance.js';
+export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';
 export { tlsTransport } from './transport/tls.js';
-export {
-  LINK_REFUSALS,
-  type LinkEvent,
-  type LinkOptions,
-  type LinkRefusal,
-  type LinkStatus,
-  type LinkTraffic,
-  type Membership,
-  type PeerStatus,
-  type PeerTransport,
+export type {
+  LinkEvent,
+  LinkStatus,
+  Membership,
+  PeerTransport,
+  TcpOptions,
+  TcpTransport,
+  TransportFactory,
 } from './transport/types.js';

@@ -318,6 +318,9 @@ export async function intruders(testbed, options) {
   const { secrets, publicKeys } = drawKeys(suite.bls, random);
   const { consortiumId, size, banks } = manifest;
   const stranger = (await loadTransport(options.transport))({
+    listen: '127.0.0.1:0',
+    peers: { 'bank-1': `${members[1].place.host}:${members[1].place.port}` },
+  }).links({
     manifest: {
       consortiumId,
       size,
@@ -326,8 +329,6 @@ export async function intruders(testbed, options) {
     },
     bank: 'bank-0',
     identity: secrets,
-    listen: '127.0.0.1:0',
-    peers: { 'bank-1': `${members[1].place.host}:${members[1].place.port}` },
   });
   const first = testbed.runEpoch();
   await Promise.race([

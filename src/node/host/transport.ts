@@ -1,6 +1,8 @@
 /**
  * Reliable, authenticated and confidential links to the other banks. Messages may be reordered, and may be
  * lost when a bank restarts. The node does not encrypt: that is the transport's job.
+ * @category Transports
+ * @stable
  */
 export interface Transport {
   /**

@@ -4,14 +4,15 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import { tcp } from '@libp2p/tcp';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p';
+import type { InboundConnection, SecureStream } from '../transport/connection-provider.js';
 import {
   type Address,
   BACKLOG,
+  callerAt,
   formatAddress,
-  type InboundConnection,
-  type OpenProvider,
-  type SecureStream,
-} from '../transport/connection-provider.js';
+  type OpenTcp,
+  parseAddress,
+} from '../transport/tcp.js';
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>;
 type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0] & {
@@ -31,7 +32,7 @@ const MAX_UNADMITTED_BYTES = 2048;
 const BUFFER_BYTES = 1 << 25;
 
 /** Opens a libp2p provider that uses one stream for each connection. */
-export const openLibp2p: OpenProvider = async (listen, accept) => {
+export const openLibp2p: OpenTcp = async (listen, accept) => {
   polyfillWithResolvers();
   const sockets = new Map<string, { caller: InboundConnection | null; secured: boolean; lift(): void }>();
   const nameOf = ({ direction, remoteAddr }: Socket | Connection) =>
@@ -60,7 +61,7 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
         const name = nameOf(socket);
         const caller =
           socket.direction === 'inbound'
-            ? accept(addressOf(socket.remoteAddr), () => socket.abort(new Error('refused')))
+            ? accept(callerAt(addressOf(socket.remoteAddr)), () => socket.abort(new Error('refused')))
             : null;
         const entry = { caller, secured: false, lift: limitUntilAdmitted(socket) };
         sockets.set(name, entry);
@@ -94,9 +95,12 @@ export const openLibp2p: OpenProvider = async (listen, accept) => {
   const dials = new Map<string, Promise<Connection>>();
   return {
     key: node.peerId.publicKey!.raw,
-    bound: { host: addressOf(own).host, port: listen.port || addressOf(node.getMultiaddrs()[0]!).port },
+    bound: formatAddress({
+      host: addressOf(own).host,
+      port: listen.port || addressOf(node.getMultiaddrs()[0]!).port,
+    }),
     async dial(address, signal) {
-      const target = await multiaddrOf(address);
+      const target = await multiaddrOf(parseAddress(address, 'address'));
       const name = target.toString();
       while (dials.has(name)) await Promise.allSettled([dials.get(name)]);
       signal.throwIfAborted();

@@ -1,7 +1,6 @@
-import type { OpenProvider } from '../transport/connection-provider.js';
 import { linkError } from '../transport/link-error.js';
-import { linkTransport } from '../transport/link-transport.js';
-import type { LinkOptions, PeerTransport } from '../transport/types.js';
+import { type OpenTcp, tcpTransport } from '../transport/tcp.js';
+import type { TcpOptions, TcpTransport } from '../transport/types.js';
 
 const INSTALL =
   'npm install libp2p@3.5.2 @libp2p/tcp@11.0.30 @chainsafe/libp2p-noise@17.0.0 @chainsafe/libp2p-yamux@8.0.1 @multiformats/multiaddr@13.0.3';
@@ -11,12 +10,22 @@ const INSTALL =
  * peer id comes from an ephemeral key that the identity key in the manifest endorses. There is no discovery,
  * relay or other protocol.
  *
- * `start` loads the packages, or throws `LINK_PACKAGES`. On Node.js 20 it defines the global
+ * Starting its links loads the packages, or throws `LINK_PACKAGES`. On Node.js 20 it defines the global
  * `Promise.withResolvers`, which they need.
  * @throws `LINK_OPTION`
+ * @example
+ * ```ts
+ * import { libp2pTransport } from 'concordat/libp2p';
+ *
+ * // Pass this to `openBank`, or call its `links` method for a `ReplicaHost`.
+ * const transport = libp2pTransport({ listen: '0.0.0.0:7400', peers: { south: 'south.example:7400' } });
+ * console.log(typeof transport.links); // function
+ * ```
+ * @category Transports
+ * @experimental
  */
-export function libp2pTransport(options: LinkOptions): PeerTransport {
-  return linkTransport(
+export function libp2pTransport(options: TcpOptions): TcpTransport {
+  return tcpTransport(
     'libp2p',
     async (listen, accept) => (await loadLibp2p()).openLibp2p(listen, accept),
     options,
@@ -24,7 +33,7 @@ export function libp2pTransport(options: LinkOptions): PeerTransport {
 }
 
 /** @internal Loads the optional packages. @throws `LINK_PACKAGES` */
-export async function loadLibp2p(): Promise<{ readonly openLibp2p: OpenProvider }> {
+export async function loadLibp2p(): Promise<{ readonly openLibp2p: OpenTcp }> {
   try {
     return await import('./provider.js');
   } catch (cause) {

@@ -26,7 +26,13 @@ import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { tlsTransport } from '../transport/tls.js';
-import { LINK_REFUSALS, type LinkEvent, type LinkOptions, type PeerTransport } from '../transport/types.js';
+import {
+  LINK_REFUSALS,
+  type LinkEvent,
+  type PeerTransport,
+  type TcpOptions,
+  type TcpTransport,
+} from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
@@ -37,7 +43,7 @@ import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
 import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
 import { postQuantumTopic, rootTopic } from './signature-topics.js';
-import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
+import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './types.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
 const MAX_LOGGED_FLAPS = 8;
@@ -55,10 +61,28 @@ export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration)
  */
 export async function loadTransport(
   kind: NodeConfig['transport'],
-): Promise<(options: LinkOptions) => PeerTransport> {
+): Promise<(options: TcpOptions) => TcpTransport> {
   if (kind === 'tls') return tlsTransport;
   await loadLibp2p();
   return libp2pTransport;
+}
+
+/**
+ * Returns the function that creates a session's links, over the caller's transport if there is one, and
+ * otherwise over the one that the settings describe.
+ */
+async function linkFactoryOf(
+  { transport }: NodeSetup,
+  config: NodeConfig,
+  onEvent: (event: LinkEvent) => void,
+): Promise<LinksFor> {
+  const { bank, listen } = config;
+  if (transport) return (membership) => transport.links({ ...membership, bank, onEvent });
+  const tcp = (await loadTransport(config.transport))({ listen, peers: config.peers });
+  return (membership, peers) => {
+    if (peers) tcp.setPeers({ ...config.peers, ...peers });
+    return tcp.links({ ...membership, bank, onEvent });
+  };
 }
 
 /**
@@ -73,24 +97,16 @@ export async function openConnectedBank(
   statedLog: LogState | undefined,
 ): Promise<ConnectedBank> {
   const { config, monitor } = dependencies;
-  const { bank, listen, keys, keepEpochs } = config;
+  const { bank, keys, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
-  const makeLinks = await loadTransport(config.transport);
+  const linksFor = await linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
   const scheme = await checkedScheme(manifest.banks);
   const collectors: SealSignatureCollector[] = [];
   const identity = keys.signer
     ? await connectSigner(signerSocket(keys.signer, session.consortium))
     : await setup.keyring.secretsOf(session.consortium);
-  const peers = Object.fromEntries(Object.entries(config.peers).filter(([id]) => manifest.indexOf(id) >= 0));
   try {
-    const links = makeLinks({
-      manifest,
-      bank,
-      identity,
-      peers,
-      listen,
-      onEvent: (event) => onLinkEvent(event, session, dependencies),
-    });
+    const links = linksFor({ manifest, identity });
     const transport: Transport = {
       start: (receive) =>
         links.start((from, bytes) => {
@@ -195,6 +211,7 @@ export async function openConnectedBank(
             secrets: identity,
             transports,
             links,
+            linksFor,
             statedLog,
             bankLog: log,
           }).catch(async (error) => {
@@ -207,7 +224,7 @@ export async function openConnectedBank(
     try {
       if (previous && !keys.signer && previous.manifest.indexOf(bank) >= 0)
         forwarding = await openForwarding(
-          links,
+          linksFor,
           session.consortium,
           await setup.keyring.secretsOf(previous),
           config,
@@ -352,7 +369,7 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
     log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
     monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
   } else {
-    const { reason: code, address, count } = event;
+    const { reason: code, address, count, cause } = event;
     if (code === 'queue-full') session.step({ type: 'resend' });
     monitor.linkRefused(code, count);
     if (code === 'second-copy' || code === 'own-second-copy') {
@@ -364,7 +381,8 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
       `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
     );
     // The transport has already merged repeated refusals, so this is not throttled.
-    log.write('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
+    const reason = cause === undefined ? LINK_REFUSALS[code] : `${LINK_REFUSALS[code]}: ${cause}`;
+    log.write('warn', 'link refused', { peer, address, count, code, reason });
   }
 }
 

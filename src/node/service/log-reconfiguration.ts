@@ -17,7 +17,7 @@ import { type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import { shareTransport } from '../host/channels.js';
 import { lingerMs } from '../host/wait.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
-import type { PeerTransport } from '../transport/types.js';
+import type { Membership, PeerTransport } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
 import {
@@ -110,6 +110,10 @@ export class LogReconfiguration {
     private readonly consortium: ConsortiumConfiguration,
     private readonly replica: ReplicaHost,
     private readonly links: PeerTransport,
+    private readonly linksFor: (
+      membership: Omit<Membership, 'bank'>,
+      peers: NodeConfig['peers'],
+    ) => PeerTransport,
     private readonly wake: () => void,
   ) {}
 
@@ -152,10 +156,9 @@ export class LogReconfiguration {
     const stays = manifest.indexOf(bank) >= 0;
     if (!this.#move) {
       const identity = stays ? await this.setup.keyring.secretsOf(next) : null;
-      const addresses = Object.fromEntries(Object.entries(peers).filter(([id]) => manifest.indexOf(id) >= 0));
       const options = identity && {
         ...nodeReplicaSetup(this.setup, next, identity),
-        transport: shareTransport(this.links.beside({ manifest, bank, identity, peers: addresses })).log,
+        transport: shareTransport(this.linksFor({ manifest, identity }, peers)).log,
       };
       this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
     }

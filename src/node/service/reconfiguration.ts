@@ -33,7 +33,7 @@ import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
-import type { PeerTransport } from '../transport/types.js';
+import type { Membership, PeerTransport } from '../transport/types.js';
 
 /**
  * The `format` of a reconfiguration file. This string and the word "succession" in the file's name and
@@ -253,17 +253,17 @@ export function storeForwarded(
  * decode nothing.
  */
 export async function openForwarding(
-  links: PeerTransport,
+  linksFor: (membership: Omit<Membership, 'bank'>) => PeerTransport,
   consortium: ConsortiumConfiguration,
   identity: BankSecrets,
-  { bank, successors }: { readonly bank: string; readonly successors: string },
+  { successors }: { readonly successors: string },
   mayAnswer: (from: number) => boolean,
 ): Promise<PeerTransport> {
   const message = encodeFrame(
     'succession',
     readInput(reconfigurationFile(successors, consortium.chain.epoch), MAX_RECONFIGURATION_BYTES),
   );
-  const old = links.beside({ manifest: consortium.previous!.manifest, bank, identity, peers: {} });
+  const old = linksFor({ manifest: consortium.previous!.manifest, identity, dial: false });
   await old.start((from) => {
     if (mayAnswer(from)) old.send(from, message);
   });

@@ -30,7 +30,7 @@ import { hasLog, storeFolder } from './config.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { errorFields } from './logger.js';
 import { type ConsortiumConfiguration, epochsWith } from './reconfiguration.js';
-import type { NodeSetup, SessionDependencies } from './types.js';
+import type { LinksFor, NodeSetup, SessionDependencies } from './types.js';
 
 const REPLACE_STORE =
   'move the files replica.sqlite* out of the state folder, and start once with --log lost';
@@ -124,6 +124,8 @@ export interface ReplicationOptions {
   readonly transports: SharedTransport;
   /** The links beneath `transports`. */
   readonly links: PeerTransport;
+  /** Creates the links of the log's successor. */
+  readonly linksFor: LinksFor;
   /** The state that the operator gave with `--log`, if any. */
   readonly statedLog: LogState | undefined;
   /** The state in which the bank's write-ahead log of this manifest was opened. */
@@ -246,6 +248,7 @@ export class NodeReplication implements ReplicationAccess {
         consortium,
         this.replica,
         links,
+        this.options.linksFor,
         dependencies.wake,
       );
     if (this.replica?.status.joining)

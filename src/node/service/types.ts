@@ -5,6 +5,7 @@ import type { NodeOptions } from '../host/node-options.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { ReplicationAccess } from '../operator/replication-api.js';
+import type { Membership, PeerTransport, TransportFactory } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
 import type { LogReconfiguration } from './log-reconfiguration.js';
@@ -24,7 +25,18 @@ export interface NodeSetup {
   readonly proving: Pick<NodeOptions, 'prover'>;
   /** The state machine of the replicated log, if the node runs one. */
   readonly machine?: StateMachine | undefined;
+  /** The caller's transport. It replaces the settings `transport`, `listen` and `peers`. */
+  readonly transport?: TransportFactory | undefined;
 }
+
+/**
+ * Creates this bank's links under a manifest.
+ * @param peers addresses that the settings have gained since the session began
+ */
+export type LinksFor = (
+  membership: Omit<Membership, 'bank' | 'onEvent'>,
+  peers?: NodeConfig['peers'],
+) => PeerTransport;
 
 /** A running bank with its links, whether it holds its keys or uses a remote signer. */
 export interface ConnectedBank

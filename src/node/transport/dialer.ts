@@ -1,14 +1,14 @@
 import { randomInt } from 'node:crypto';
-import { type Address, formatAddress } from './connection-provider.js';
 import type { Credentials } from './credentials.js';
 import { Link } from './link.js';
 import type { Peer } from './peer.js';
 import type { SharedPort } from './port.js';
+import type { LinkReporter } from './reporter.js';
 import type { LinkRefusal } from './types.js';
 
 /** Dials one bank while its link is down, with exponential backoff and jitter. */
 export class Dialer {
-  address: Address | null = null;
+  address: string | null = null;
   #running = false;
   #failures = 0;
   #backoff: NodeJS.Timeout | undefined;
@@ -18,6 +18,7 @@ export class Dialer {
     readonly peer: Peer,
     private readonly port: SharedPort,
     private readonly credentials: Credentials,
+    private readonly reporter: LinkReporter,
   ) {}
 
   get isDialing(): boolean {
@@ -31,8 +32,8 @@ export class Dialer {
     else this.scheduleDial(true);
   }
 
-  setAddress(address: Address | null): void {
-    if (address?.host === this.address?.host && address?.port === this.address?.port) return;
+  setAddress(address: string | null): void {
+    if (address === this.address) return;
     this.address = address;
     this.#attempt?.abort('cancelled');
     this.scheduleDial(true);
@@ -67,7 +68,7 @@ export class Dialer {
     if (!reason || peer.up) return;
     if (attempt.signal.reason !== 'cancelled') {
       peer.reason = reason;
-      port.reporter.refuse(reason, peer.bank, formatAddress(address));
+      this.reporter.refuse(reason, peer.bank, address);
     }
     this.scheduleDial(false);
   }
@@ -76,7 +77,7 @@ export class Dialer {
    * Connects and authenticates. Returns null once the peer has adopted the link, or else the reason for the
    * failure. Calls `detach` as soon as the signal must no longer end the connection.
    */
-  async #connect(address: Address, signal: AbortSignal, detach: () => void): Promise<LinkRefusal | null> {
+  async #connect(address: string, signal: AbortSignal, detach: () => void): Promise<LinkRefusal | null> {
     const { peer, port, credentials } = this;
     const stream = await port.provider?.dial(address, signal).catch(() => null);
     if (!stream || signal.aborted) {
@@ -86,7 +87,7 @@ export class Dialer {
     }
     return new Promise((resolve) => {
       const ours = credentials.hello!;
-      const link: Link = new Link(stream, formatAddress(address), port.limits, {
+      const link: Link = new Link(stream, address, port.limits, {
         ended: (reason) => {
           detach();
           resolve(reason === 'closed' ? 'rejected' : reason === 'malformed' ? 'handshake' : reason);

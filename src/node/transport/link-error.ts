@@ -1,10 +1,14 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** The errors from creating or starting a transport. */
+/**
+ * The errors from creating or starting a transport.
+ * @category Transports
+ * @experimental
+ */
 export type LinkError =
   /** The named option or argument, such as `peers.north` or `limits.silenceMs`, is invalid. */
   | { readonly code: 'LINK_OPTION'; readonly option: string }
-  /** The port cannot be opened. */
+  /** The port cannot be opened, or the pipe's `onMessage` failed. */
   | { readonly code: 'LINK_LISTEN'; readonly address: string }
   /** The secrets or the signer do not belong to this bank under this manifest. */
   | { readonly code: 'LINK_IDENTITY'; readonly bank: string }

@@ -1,66 +1,54 @@
 /**
  * The link layer: reliable, ordered and authenticated delivery among the banks of a manifest, over
- * connections that may break. A connection provider (TLS or libp2p) supplies encrypted streams under an
- * ephemeral key, and each end proves with an endorsement by its identity key that this key is its own.
+ * connections that may break. A connection provider (TLS, libp2p, or TLS over a message pipe) supplies
+ * encrypted streams under an ephemeral key, and each end proves with an endorsement by its identity key that this key is its own.
  * Messages are numbered, and queued until they are acknowledged, so a new connection resumes where the last
  * one stopped. The framing is our own.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, type OpenProvider, parseAddress } from './connection-provider.js';
 import { Credentials } from './credentials.js';
 import { Dialer } from './dialer.js';
-import { linkLimits } from './limits.js';
 import type { Hello, Link, LinkEndReason } from './link.js';
 import { badOption, linkError } from './link-error.js';
 import { Peer } from './peer.js';
-import { type PortUser, SharedPort } from './port.js';
+import type { PortUser, SharedPort } from './port.js';
 import { LinkReporter } from './reporter.js';
-import type { LinkOptions, LinkStatus, Membership, PeerTransport } from './types.js';
+import type { LinkStatus, Membership, PeerTransport } from './types.js';
 
 type Receive = (from: number, bytes: Uint8Array) => void;
 
-/**
- * Creates a transport over a connection provider. Nothing is opened before `start`.
- * @param kind the provider's name in endorsements
- * @throws `LINK_OPTION`
- */
-export function linkTransport(kind: string, open: OpenProvider, options: LinkOptions): PeerTransport {
-  const listen = parseAddress(options.listen, 'listen', 0);
-  return new LinkTransport(
-    new SharedPort(kind, open, listen, linkLimits(options.limits), new LinkReporter(options.onEvent)),
-    options,
-  );
-}
-
-class LinkTransport implements PeerTransport, PortUser {
+/** The links of one manifest. Nothing is opened before `start`. */
+export class LinkTransport implements PeerTransport, PortUser {
   readonly consortium: Uint8Array;
+  readonly reporter: LinkReporter;
   readonly #credentials: Credentials;
   readonly #dialers = new Map<number, Dialer>();
   readonly #port: SharedPort;
-  readonly #manifest: Membership['manifest'];
+  readonly #dials: boolean;
   #receive: Receive | null = null;
   #started = false;
   #stopping: Promise<void> | null = null;
 
   constructor(port: SharedPort, membership: Membership) {
-    const credentials = new Credentials(membership, port.kind);
+    const credentials = new Credentials(membership, port.network.kind);
     this.#port = port;
-    this.#manifest = membership.manifest;
+    this.#dials = membership.dial ?? true;
+    this.reporter = new LinkReporter(membership.onEvent);
     this.#credentials = credentials;
-    this.consortium = this.#manifest.consortiumId;
-    for (const [index, { id }] of this.#manifest.banks.entries()) {
+    this.consortium = membership.manifest.consortiumId;
+    for (const [index, { id }] of membership.manifest.banks.entries()) {
       if (index === credentials.self) continue;
       const peer = new Peer(id, index, {
         limits: port.limits,
-        reporter: port.reporter,
+        reporter: this.reporter,
         receiver: () => this.#receive,
         verify: (hello, link) => credentials.verify(hello, link.stream.key, index),
         down: (lasted) => this.#dialers.get(index)!.scheduleDial(lasted),
       });
-      this.#dialers.set(index, new Dialer(peer, port, credentials));
+      this.#dialers.set(index, new Dialer(peer, port, credentials, this.reporter));
     }
-    this.setPeers(membership.peers);
+    this.updateAddresses();
   }
 
   async start(receive: Receive): Promise<void> {
@@ -76,6 +64,7 @@ class LinkTransport implements PeerTransport, PortUser {
     }
     if (this.#stopping) return;
     this.#receive = receive;
+    this.updateAddresses();
     for (const dialer of this.#dialers.values()) dialer.start();
   }
 
@@ -93,32 +82,23 @@ class LinkTransport implements PeerTransport, PortUser {
   }
 
   status(): LinkStatus {
-    const { provider, handshakes, reporter } = this.#port;
+    const { provider, handshakes } = this.#port;
     return {
-      listening: provider && formatAddress(provider.bound),
+      listening: provider?.bound ?? null,
       handshakes,
-      refusals: { ...reporter.counts },
+      refusals: { ...this.reporter.counts },
       peers: [...this.#dialers.values()].map(({ peer, address, isDialing }) => ({
         ...peer.status(),
-        address: address && formatAddress(address),
+        address,
         state: peer.up ? 'up' : isDialing ? 'connecting' : 'down',
       })),
     };
   }
 
-  setPeers(peers: Membership['peers']): void {
-    const addresses = new Map(
-      Object.entries(peers).map(([bank, address]) => {
-        if (this.#manifest.indexOf(bank) < 0)
-          throw badOption(`peers.${bank}`, 'is not a bank of the manifest');
-        return [bank, parseAddress(address, `peers.${bank}`)];
-      }),
-    );
-    for (const dialer of this.#dialers.values()) dialer.setAddress(addresses.get(dialer.peer.bank) ?? null);
-  }
-
-  beside(membership: Membership): PeerTransport {
-    return new LinkTransport(this.#port, membership);
+  updateAddresses(): void {
+    if (!this.#dials) return;
+    for (const dialer of this.#dialers.values())
+      dialer.setAddress(this.#port.network.addressOf(dialer.peer.bank));
   }
 
   admit(hello: Hello, link: Link): LinkEndReason | null {
@@ -132,12 +112,13 @@ class LinkTransport implements PeerTransport, PortUser {
 
   heartbeat(): void {
     for (const peer of this.#peers) peer.heartbeat();
+    this.reporter.flush();
     if (!this.#receive || !this.#credentials.isRenewalDue) return;
     this.#credentials.renew(this.#port.provider!.key).then(
       (hello) => {
         for (const peer of this.#peers) peer.renew(hello);
       },
-      () => this.#port.reporter.refuse('not-renewed', null, null),
+      () => this.reporter.refuse('not-renewed', null, null),
     );
   }
 
@@ -154,5 +135,6 @@ class LinkTransport implements PeerTransport, PortUser {
     while (this.#peers.some(({ busy }) => busy) && performance.now() < end);
     for (const peer of this.#peers) peer.close();
     await this.#port.leave(this);
+    this.reporter.flush();
   }
 }

@@ -1,23 +1,28 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import {
-  type Address,
-  type ConnectionProvider,
-  formatAddress,
-  type InboundConnection,
-  type OpenProvider,
-} from './connection-provider.js';
+import type { Accept, Caller, ConnectionProvider, InboundConnection } from './connection-provider.js';
 import type { LinkLimits } from './limits.js';
 import { type Hello, Link, type LinkEndReason } from './link.js';
 import { linkError } from './link-error.js';
 import type { LinkReporter } from './reporter.js';
 import type { LinkRefusal } from './types.js';
 
+/** The network beneath a port: TCP, or a message pipe. */
+export interface Network {
+  /** The name of this kind of link in endorsements. */
+  readonly kind: string;
+  readonly limits: LinkLimits;
+  /** Returns the address at which to dial a bank, or null if it is not dialed. */
+  addressOf(bank: string): string | null;
+  open(accept: Accept): Promise<ConnectionProvider>;
+}
+
 /** The transport of one manifest, as its port sees it. */
 export interface PortUser {
   readonly consortium: Uint8Array;
+  readonly reporter: LinkReporter;
   /** Adopts an incoming link, or returns the reason for refusing it. */
   admit(hello: Hello, link: Link): LinkEndReason | null;
   heartbeat(): void;
+  updateAddresses(): void;
 }
 
 interface PendingHandshake {
@@ -26,8 +31,8 @@ interface PendingHandshake {
 }
 
 /**
- * A listening port that the transports of several manifests share. It is open while it has a user, and it
- * holds incoming connections until they authenticate.
+ * A listening port or a message pipe that the links of several manifests share. It is open while it has a
+ * user, and it holds incoming connections until they authenticate.
  */
 export class SharedPort {
   provider: ConnectionProvider | null = null;
@@ -36,13 +41,11 @@ export class SharedPort {
   #turn: Promise<unknown> = Promise.resolve();
   #heartbeatTimer: NodeJS.Timeout | undefined;
 
-  constructor(
-    readonly kind: string,
-    private readonly open: OpenProvider,
-    private readonly listen: Address,
-    readonly limits: LinkLimits,
-    readonly reporter: LinkReporter,
-  ) {}
+  constructor(readonly network: Network) {}
+
+  get limits(): LinkLimits {
+    return this.network.limits;
+  }
 
   get handshakes(): number {
     return this.#pending.size;
@@ -52,22 +55,10 @@ export class SharedPort {
     return this.#serialized(async () => {
       if (this.#userOf(user))
         throw linkError({ code: 'LINK_STARTED' }, 'this manifest runs on this port already');
-      this.provider ??= await this.open(this.listen, (from, destroy) => this.#accept(from, destroy)).catch(
-        (cause) => {
-          if (isConcordatError(cause)) throw cause;
-          const address = formatAddress(this.listen);
-          const hint = String(cause).includes('EADDRINUSE') ? '; is a second copy of this bank running?' : '';
-          throw linkError(
-            { code: 'LINK_LISTEN', address },
-            `cannot listen on ${address}: ${cause}${hint}`,
-            cause,
-          );
-        },
-      );
+      this.provider ??= await this.network.open((from, destroy) => this.#accept(from, destroy));
       this.#users.add(user);
       this.#heartbeatTimer ??= setInterval(() => {
         for (const each of this.#users) each.heartbeat();
-        this.reporter.flush();
       }, this.limits.heartbeatMs);
     });
   }
@@ -81,8 +72,17 @@ export class SharedPort {
       this.#heartbeatTimer = undefined;
       for (const handshake of this.#pending) handshake.refuse(null);
       await provider?.close();
-      this.reporter.flush();
     });
+  }
+
+  onAddressesChanged(): void {
+    for (const user of this.#users) user.updateAddresses();
+  }
+
+  /** Reports a refusal that concerns no particular manifest to the user that joined first. */
+  refuse(reason: LinkRefusal, bank: string | null, address: string | null, cause?: unknown): void {
+    const [first] = this.#users;
+    first?.reporter.refuse(reason, bank, address, cause);
   }
 
   #serialized(task: () => Promise<void>): Promise<void> {
@@ -95,19 +95,18 @@ export class SharedPort {
     return [...this.#users].find((user) => Buffer.compare(user.consortium, consortium) === 0);
   }
 
-  #accept(from: Address, destroy: () => void): InboundConnection {
-    const address = formatAddress(from);
+  #accept({ host, address }: Caller, destroy: () => void): InboundConnection {
     const settle = (): boolean => {
       clearTimeout(timer);
       return this.#pending.delete(handshake);
     };
     const refuse = (reason: LinkRefusal | null): void => {
       if (!settle()) return;
-      if (reason) this.reporter.refuse(reason, null, address);
+      if (reason) this.refuse(reason, null, address);
       destroy();
     };
     const timer = setTimeout(refuse, this.limits.handshakeMs, 'handshake-timeout');
-    const handshake = { host: from.host, refuse };
+    const handshake = { host, refuse };
     this.#pending.add(handshake);
     if (this.#pending.size > this.limits.maxHandshakes) this.#evictOne();
     return {
@@ -119,7 +118,7 @@ export class SharedPort {
             if (!settle()) return link.end('closed');
             const user = this.#userOf(hello);
             const reason = user ? user.admit(hello, link) : 'other-manifest';
-            if (reason && reason !== 'closed') this.reporter.refuse(reason, null, address);
+            if (reason && reason !== 'closed') (user?.reporter ?? this).refuse(reason, null, address);
             if (reason) link.end(reason);
           },
         });

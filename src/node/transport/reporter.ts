@@ -10,11 +10,17 @@ export class LinkReporter {
 
   constructor(readonly emit: (event: LinkEvent) => void = () => {}) {}
 
-  refuse(reason: LinkRefusal, bank: string | null, address: string | null): void {
+  refuse(reason: LinkRefusal, bank: string | null, address: string | null, cause?: unknown): void {
     this.counts[reason]++;
     const key = `${reason} ${bank ?? ''}`;
     const before = this.#suppressed.get(key);
-    const event = { type: 'refused', reason, bank, address } as const;
+    const event = {
+      type: 'refused',
+      reason,
+      bank,
+      address,
+      ...(cause === undefined ? {} : { cause }),
+    } as const;
     this.#suppressed.set(key, { ...event, count: before ? before.count + 1 : 0 });
     if (!before) this.emit({ ...event, count: 1 });
   }

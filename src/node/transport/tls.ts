@@ -1,84 +1,120 @@
 import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
-import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
+import type { Duplex } from 'node:stream';
+import {
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type Server,
+  type TLSSocket,
+  type TlsOptions,
+} from 'node:tls';
 import { generateCertificate, rawKey } from './certificate.js';
-import type { InboundConnection, OpenProvider, SecureStream } from './connection-provider.js';
-import { BACKLOG } from './connection-provider.js';
-import { linkTransport } from './link-transport.js';
-import type { LinkOptions, PeerTransport } from './types.js';
+import type { InboundConnection, SecureStream } from './connection-provider.js';
+import {
+  type Address,
+  BACKLOG,
+  callerAt,
+  formatAddress,
+  type OpenTcp,
+  parseAddress,
+  tcpTransport,
+} from './tcp.js';
+import type { TcpOptions, TcpTransport } from './types.js';
 
 const ALPN = 'concordat/1';
+/**
+ * No certificate chain is required. The handshake still proves the key, and the link layer admits only
+ * endorsed keys.
+ */
+const HANDSHAKE_OPTIONS = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
 
 /**
  * Creates a transport over TLS 1.3 (RFC 8446). Each end authenticates with an ephemeral key, signed by its
  * identity key in the manifest, so there is no certificate to manage and no authority to trust. Nothing is
- * opened before `start`.
+ * opened before its links start.
  *
  * It does not work through a proxy that terminates TLS, and does not hide the sizes or timing of messages.
  * @throws `LINK_OPTION`
+ * @category Transports
+ * @stable
  */
-export function tlsTransport(options: LinkOptions): PeerTransport {
-  return linkTransport('tls', openTls, options);
+export function tlsTransport(options: TcpOptions): TcpTransport {
+  return tcpTransport('tls', openTls, options);
 }
 
-/** Opens a TLS 1.3 provider with mutual certificates and no session resumption. */
-export const openTls: OpenProvider = async (listen, accept) => {
-  const { key, cert, publicKey } = generateCertificate();
-  const context = {
-    key,
-    cert,
-    ca: cert,
-    minVersion: 'TLSv1.3',
-    secureOptions: constants.SSL_OP_NO_TICKET,
-  } as const;
-  // No certificate chain is required. The handshake still proves the key, and the link layer admits only
-  // endorsed keys.
-  const terms = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
-  const secureContext = createSecureContext(context);
+/** One end of TLS 1.3 connections, with a new ephemeral key, mutual certificates and no session resumption. */
+export class TlsEndpoint {
+  readonly publicKey: Uint8Array;
+  readonly #options: TlsOptions;
+  readonly #secureContext: SecureContext;
+
+  constructor() {
+    const { key, cert, publicKey } = generateCertificate();
+    this.publicKey = publicKey;
+    this.#options = { key, cert, ca: cert, minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET };
+    this.#secureContext = createSecureContext(this.#options);
+  }
+
+  /**
+   * Creates a server that does not listen yet.
+   * @param inboundOf returns the connection that a socket belongs to
+   */
+  createServer(inboundOf: (socket: TLSSocket) => InboundConnection | undefined): Server {
+    const server = createServer({ ...this.#options, ...HANDSHAKE_OPTIONS, requestCert: true }, (socket) => {
+      const connection = inboundOf(socket);
+      const stream = secureStreamOf(socket);
+      if (connection && stream) connection.secured(stream);
+      else socket.destroy();
+    });
+    return server.on('tlsClientError', (_, socket) => socket.destroy());
+  }
+
+  /** Performs a client's handshake with an address, or over an existing stream. */
+  async connect(target: Address | { socket: Duplex }, signal: AbortSignal): Promise<SecureStream> {
+    const socket = connect({ ...target, ...HANDSHAKE_OPTIONS, secureContext: this.#secureContext });
+    socket.on('error', () => socket.destroy());
+    try {
+      await once(socket, 'secureConnect', { signal });
+      const stream = secureStreamOf(socket);
+      if (!stream) throw new Error('another protocol, or no Ed25519 key');
+      return stream;
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
+  }
+}
+
+/** Opens a TCP port for TLS connections. */
+export const openTls: OpenTcp = async (listen, accept) => {
+  const tls = new TlsEndpoint();
   const inbound = new Map<string, InboundConnection>();
   const nameOf = (socket: Socket) => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
 
-  const server = createServer({ ...context, ...terms, requestCert: true }, (socket) => {
-    const connection = inbound.get(nameOf(socket));
-    const stream = secureStreamOf(socket);
-    if (connection && stream) connection.secured(stream);
-    else socket.destroy();
-  });
+  const server = tls.createServer((socket) => inbound.get(nameOf(socket)));
   server.on('connection', (socket: Socket) => {
     const name = nameOf(socket);
-    const connection = accept({ host: socket.remoteAddress ?? 'unknown', port: socket.remotePort ?? 0 }, () =>
-      socket.destroy(),
-    );
+    const caller = callerAt({ host: socket.remoteAddress ?? 'unknown', port: socket.remotePort ?? 0 });
+    const connection = accept(caller, () => socket.destroy());
     inbound.set(name, connection);
     socket.on('close', () => {
       if (inbound.get(name) === connection) inbound.delete(name);
       connection.closed();
     });
   });
-  server.on('tlsClientError', (_, socket) => socket.destroy());
   await once(server.listen({ ...listen, backlog: BACKLOG }), 'listening');
   // Counts a connection that could not be accepted, for example for lack of file descriptors. The port stays
   // open.
-  server.on('error', () => accept({ host: 'unknown', port: 0 }, () => {}).closed());
+  server.on('error', () => accept(callerAt({ host: 'unknown', port: 0 }), () => {}).closed());
   const { address: host, port } = server.address() as AddressInfo;
 
   return {
-    key: publicKey,
-    bound: { host, port },
-    async dial(address, signal) {
-      const socket = connect({ ...address, ...terms, secureContext });
-      socket.on('error', () => socket.destroy());
-      try {
-        await once(socket, 'secureConnect', { signal });
-        const stream = secureStreamOf(socket);
-        if (!stream) throw new Error('another protocol, or no Ed25519 key');
-        return stream;
-      } catch (error) {
-        socket.destroy();
-        throw error;
-      }
-    },
+    key: tls.publicKey,
+    bound: formatAddress({ host, port }),
+    dial: (address, signal) => tls.connect(parseAddress(address, 'address'), signal),
     close: () => new Promise((resolve) => server.close(() => resolve())),
   };
 };

@@ -5,12 +5,30 @@ import type { Transport } from '../host/transport.js';
 import type { LinkLimits } from './limits.js';
 
 /**
- * A {@link Transport} among the banks of one manifest, with status reporting. It can be started only once.
+ * A bank's way of reaching the other banks, as `tlsTransport`, `libp2pTransport` and `secureTransport` return
+ * it. It is a factory, because a bank needs new links for each manifest. `openBank` takes it as `transport`.
+ * @category Transports
+ * @stable
+ */
+export interface TransportFactory {
+  /**
+   * Creates the links among the banks of one manifest, without starting them. Links for different manifests
+   * may run side by side. They share the port or the pipe, and no message crosses between them.
+   * @throws `LINK_OPTION`
+   */
+  links(membership: Membership): PeerTransport;
+}
+
+/**
+ * The links among the banks of one manifest: a {@link Transport} that also reports its status. It can be
+ * started only once.
  *
  * While both ends run, each message arrives exactly once and in order, however often the connection breaks,
  * unless the sender reports `queue-full` or `too-large`. After the receiver restarts, unacknowledged messages
  * are delivered again. Queued messages do not survive a restart of the sender, and an acknowledgement does
  * not mean that a message is on disk.
+ * @category Transports
+ * @stable
  */
 export interface PeerTransport extends Transport {
   /**
@@ -31,20 +49,13 @@ export interface PeerTransport extends Transport {
   stop(): Promise<void>;
   /** Returns the current status. Counters are totals since the start. */
   status(): LinkStatus;
-  /**
-   * Replaces the addresses to dial, keeping open links and queues.
-   * @throws `LINK_OPTION`, in which case nothing changes
-   */
-  setPeers(peers: Membership['peers']): void;
-  /**
-   * Returns a transport for another manifest that shares this one's port, limits and `onEvent`. The two run
-   * side by side and no message crosses between them. The port stays open while either runs.
-   * @throws `LINK_OPTION`
-   */
-  beside(membership: Membership): PeerTransport;
 }
 
-/** A bank's identity under one manifest, and the addresses of the other banks. */
+/**
+ * A bank's identity under one manifest.
+ * @category Transports
+ * @stable
+ */
 export interface Membership {
   /** The manifest. Only its banks are admitted. */
   readonly manifest: Manifest;
@@ -55,21 +66,44 @@ export interface Membership {
    * Banks need not all make the same choice.
    */
   readonly identity: BankSecrets | Pick<Signer, 'endorse'>;
+  /** Whether to dial the other banks; true by default. Links that do not dial still accept connections. */
+  readonly dial?: boolean | undefined;
   /**
-   * Each bank's `host:port` or `[v6]:port`, by name. An omitted bank is not dialed, but may connect. This
-   * bank's own entry is ignored.
+   * Receives events for logging. They contain no secret and no text from a peer. It must not throw. If links
+   * for several manifests are running, events about unknown callers go to those that started first.
    */
-  readonly peers: Readonly<Record<string, string>>;
+  readonly onEvent?: ((event: LinkEvent) => void) | undefined;
 }
 
-/** The options of a {@link PeerTransport}. */
-export interface LinkOptions extends Membership {
+/**
+ * The options of a transport over TCP.
+ * @category Transports
+ * @stable
+ */
+export interface TcpOptions {
   /** The `host:port` or `[v6]:port` to listen on. Port 0 picks a free one. */
   readonly listen: string;
+  /**
+   * Each bank's `host:port` or `[v6]:port`, by name. A bank that is omitted or null is not dialed, but may
+   * connect. This bank's own entry is ignored. Banks of other manifests may be listed, but only if no bank of
+   * the current manifest is omitted, so that a misspelt name is noticed.
+   */
+  readonly peers: Readonly<Record<string, string | null>>;
   /** The limits that differ from the defaults. */
   readonly limits?: Partial<LinkLimits> | undefined;
-  /** Receives events for logging. They contain no secret and no text from a peer. It must not throw. */
-  readonly onEvent?: ((event: LinkEvent) => void) | undefined;
+}
+
+/**
+ * A transport over TCP, whose addresses can change while it runs.
+ * @category Transports
+ * @stable
+ */
+export interface TcpTransport extends TransportFactory {
+  /**
+   * Replaces the addresses to dial, keeping open links and queues.
+   * @throws `LINK_OPTION`, in which case nothing changes
+   */
+  setPeers(peers: TcpOptions['peers']): void;
 }
 
 /**
@@ -110,14 +144,22 @@ export const LINK_REFUSALS = {
   /** Reported on that bank's word, which a Byzantine bank may give falsely. */
   'own-second-copy':
     'it sees a second copy of this node running with the same keys; stop one at once, or they may sign conflicting statements',
+  /** Occurs only with `secureTransport`. The piece counts as lost, and is sent again. */
+  'pipe-failed': 'the message pipe failed to send',
+  /** Occurs only with `secureTransport`. Usually the pipe converts bytes to text, or mixes up the banks. */
+  stray: 'the message pipe delivered something that is not from a known bank for this bank',
   /** The renewal is retried at every heartbeat. */
   'not-renewed': 'the signer did not renew the endorsement of our key',
 } as const;
 
-/** A key of {@link LINK_REFUSALS}. */
+/** The reason for dropping a connection or a message. The guide to links explains each. */
 export type LinkRefusal = keyof typeof LINK_REFUSALS;
 
-/** An event of a transport, for logging. */
+/**
+ * An event of a transport, for logging.
+ * @category Transports
+ * @experimental
+ */
 export type LinkEvent =
   /**
    * The bank has authenticated itself, from or at `address`. Repeated without a `down` in between if it
@@ -136,6 +178,8 @@ export type LinkEvent =
       readonly bank: string | null;
       readonly address: string | null;
       readonly count: number;
+      /** The error of the pipe's `send`, if the reason is `pipe-failed`. */
+      readonly cause?: unknown;
     };
 
 /** The traffic in one direction between two banks. */
@@ -179,14 +223,18 @@ export interface PeerStatus {
   readonly received: LinkTraffic;
 }
 
-/** A snapshot of a transport's state, as plain data. */
+/**
+ * A snapshot of a transport's state, as plain data.
+ * @category Transports
+ * @experimental
+ */
 export interface LinkStatus {
-  /** The bound `host:port`, or null while the port is closed. */
+  /** The bound `host:port`, or null if no port is open. */
   readonly listening: string | null;
   /** The number of incoming connections that have not yet authenticated. */
   readonly handshakes: number;
   /** All other banks, in the order of the manifest. */
   readonly peers: readonly PeerStatus[];
-  /** The number of refusals for each reason, over all manifests on this port. */
+  /** The number of refusals for each reason. */
   readonly refusals: Readonly<Record<LinkRefusal, number>>;
 }

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type LinkLimits,
-  type LinkOptions,
+  type Membership,
   type PeerTransport,
   tlsTransport,
   transportConformance,
@@ -11,8 +11,14 @@ import {
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
 import { Harness } from '../../../src/node/transport/conformance/harness.js';
 import { testBanks } from '../../../src/node/transport/conformance/test-banks.js';
-import type { OpenProvider, SecureStream } from '../../../src/node/transport/connection-provider.js';
-import { linkTransport } from '../../../src/node/transport/link-transport.js';
+import type { SecureStream } from '../../../src/node/transport/connection-provider.js';
+import {
+  callerAt,
+  formatAddress,
+  type OpenTcp,
+  parseAddress,
+  tcpTransport,
+} from '../../../src/node/transport/tcp.js';
 
 describe.each([
   ['TLS', tlsTransport],
@@ -31,13 +37,26 @@ const ignoring =
 const altered =
   (change: (sound: PeerTransport) => Partial<PeerTransport>): Create =>
   (options) => {
-    const sound = tlsTransport(options);
-    return new Proxy(change(sound) as PeerTransport, {
-      get: (changed, name: 'stop') => changed[name] ?? sound[name]?.bind(sound),
-    });
+    const factory = tlsTransport(options);
+    return {
+      ...factory,
+      links(membership) {
+        const sound = factory.links(membership);
+        return new Proxy(change(sound) as PeerTransport, {
+          get: (changed, name: 'stop') => changed[name] ?? sound[name]?.bind(sound),
+        });
+      },
+    };
   };
 
-const unencrypted: OpenProvider = async (listen, knock) => {
+const withMembership =
+  (change: (membership: Membership) => Partial<Membership>): Create =>
+  (options) => {
+    const factory = tlsTransport(options);
+    return { ...factory, links: (membership) => factory.links({ ...membership, ...change(membership) }) };
+  };
+
+const unencrypted: OpenTcp = async (listen, knock) => {
   const key = new Uint8Array(32);
   const pipeOf = (socket: Socket): SecureStream => ({
     key,
@@ -46,22 +65,22 @@ const unencrypted: OpenProvider = async (listen, knock) => {
     write: (bytes) => socket.write(bytes),
     destroy: () => socket.destroy(),
   });
-  const server = createServer((socket) => knock(listen, () => socket.destroy()).secured(pipeOf(socket)));
+  const server = createServer((socket) =>
+    knock(callerAt(listen), () => socket.destroy()).secured(pipeOf(socket)),
+  );
   await once(server.listen(listen), 'listening');
-  const bound = { ...listen, port: (server.address() as AddressInfo).port };
+  const bound = formatAddress({ ...listen, port: (server.address() as AddressInfo).port });
   return {
     key,
     bound,
-    dial: async (address) => pipeOf(connect(address)),
+    dial: async (address) => pipeOf(connect(parseAddress(address, ''))),
     close: async () => void server.close(),
   };
 };
 
-/** Goes by the name that a caller gives. */
-async function credulous(options: LinkOptions) {
-  const { manifest, secrets } = await testBanks();
-  return tlsTransport({ ...options, manifest, identity: secrets(options.bank as 'a') });
-}
+const { manifest, secrets } = await testBanks();
+/** Believes the name that a caller gives. */
+const credulous = withMembership(({ bank }) => ({ manifest, identity: secrets(bank as 'a') }));
 
 const repeating = altered((sound) => ({
   send: (to, bytes) => [bytes, bytes].map((copy) => sound.send(to, copy)),
@@ -86,7 +105,7 @@ describe('the suite fails a transport that', () => {
     ['lets a stranger in', credulous, "stranger's key", 'a stranger got in'],
     [
       'does not encrypt',
-      (options) => linkTransport('plain', unencrypted, options),
+      (options) => tcpTransport('plain', unencrypted, options),
       'neither reads',
       'the network read it',
     ],
@@ -106,7 +125,7 @@ describe('the suite fails a transport that', () => {
     ],
     [
       'logs nothing',
-      (options) => tlsTransport({ ...options, onEvent: undefined }),
+      withMembership(() => ({ onEvent: undefined })),
       'nonsense',
       'timed out waiting until "handshake"',
     ],

@@ -23,13 +23,10 @@ it.each([
     const signer = hasSigner
       ? await LocalSigner.open({ ...own, record: 'new', anchor: join(folder, `anchor-${bank}`) })
       : null;
-    const transport = create({
+    const transport = create({ listen: '127.0.0.1:0', peers, limits: { lingerMs: 1 } }).links({
       manifest,
       bank,
       identity: signer ?? own.secrets,
-      listen: '127.0.0.1:0',
-      peers,
-      limits: { lingerMs: 1 },
     });
     nodes.push(
       await (signer

@@ -5,12 +5,17 @@ import { describe, expect, it, vi } from 'vitest';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
 import { openLibp2p } from '../../../src/node/libp2p/provider.js';
 import { generateCertificate } from '../../../src/node/transport/certificate.js';
-import { type Endpoint, Harness, upTo } from '../../../src/node/transport/conformance/harness.js';
-import { parseAddress } from '../../../src/node/transport/connection-provider.js';
+import {
+  type BankOptions,
+  type Endpoint,
+  Harness,
+  upTo,
+} from '../../../src/node/transport/conformance/harness.js';
 import { FrameReader, frameHeader } from '../../../src/node/transport/frames.js';
 import { helloFrame } from '../../../src/node/transport/link.js';
+import { parseAddress } from '../../../src/node/transport/tcp.js';
 import { openTls, tlsTransport } from '../../../src/node/transport/tls.js';
-import type { LinkOptions, LinkRefusal } from '../../../src/node/transport/types.js';
+import type { LinkRefusal } from '../../../src/node/transport/types.js';
 
 const message = (text: string) => Buffer.concat([frameHeader('message', text.length), Buffer.from(text)]);
 
@@ -34,7 +39,7 @@ describe.each([
         endorsement: await signer.endorse(transport, key),
       });
     const call = async (...frames: Uint8Array[]) => {
-      const pipe = await provider.dial(parseAddress(to.address, ''), new AbortController().signal);
+      const pipe = await provider.dial(to.address, new AbortController().signal);
       const line = { pipe, heard: 0, closed: false };
       pipe.listen({
         data: ({ length }) => {
@@ -158,7 +163,7 @@ describe.each([
 
   it('each mistake in the options has a name', () =>
     Harness.run(create, async (harness) => {
-      const mistakes: [Partial<LinkOptions>, object][] = [
+      const mistakes: [BankOptions, object][] = [
         [{ listen: (await harness.bank('b')).address }, { code: 'LINK_LISTEN' }],
         [{ identity: harness.banks.secrets('b') }, { code: 'LINK_IDENTITY' }],
         [{ bank: 'e' }, { option: 'bank' }],

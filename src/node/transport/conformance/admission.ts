@@ -1,14 +1,13 @@
 import { ok, strictEqual } from 'node:assert';
 import type { Socket } from 'node:net';
 import type { Manifest } from '../../../protocol/config/manifest.js';
-import type { LinkOptions } from '../types.js';
-import { type ConformanceCases, type Harness, upTo } from './harness.js';
+import { type BankOptions, type ConformanceCases, type Harness, upTo } from './harness.js';
 
 /**
  * Returns options for bank e posing as bank a: its copy of the manifest has the real id, but e's keys in
  * place of a's.
  */
-function impostor({ banks: { manifest, successor, secrets } }: Harness): Partial<LinkOptions> {
+function impostor({ banks: { manifest, successor, secrets } }: Harness): BankOptions {
   const banks = manifest.banks.with(0, { ...successor.banks[0]!, id: 'a' });
   const forged: Manifest = Object.create(manifest, { body: { value: { ...manifest.body, banks } } });
   return { manifest: forged, identity: secrets('e') };

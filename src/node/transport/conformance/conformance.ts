@@ -1,4 +1,4 @@
-import type { LinkOptions, PeerTransport } from '../types.js';
+import type { TcpOptions, TcpTransport } from '../types.js';
 import { ADMISSION } from './admission.js';
 import { DELIVERY } from './delivery.js';
 import { Harness } from './harness.js';
@@ -14,14 +14,14 @@ export interface ConformanceCase {
 }
 
 /**
- * Returns the test cases for the contract of a {@link PeerTransport} over TCP. They bring their own banks and
+ * Returns the test cases for the contract of a transport over TCP. They bring their own banks and
  * listen on 127.0.0.1; one opens 1,000 sockets. They cannot show that a handshake is sound, or that memory is
  * really bounded as `status` reports.
  * @param create creates the transport under test, without starting it
  * @param timeoutMs the time for which a case waits for each condition; 30 s by default
  */
 export function transportConformance(
-  create: (options: LinkOptions) => PeerTransport | Promise<PeerTransport>,
+  create: (options: TcpOptions) => TcpTransport | Promise<TcpTransport>,
   timeoutMs?: number,
 ): readonly ConformanceCase[] {
   return Object.entries({ ...DELIVERY, ...ADMISSION }).map(([name, body]) => ({

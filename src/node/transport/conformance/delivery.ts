@@ -9,7 +9,7 @@ export const DELIVERY: ConformanceCases = {
     const b = await harness.bank('b');
     const c = await harness.bank('c');
     for (const i of upTo(50)) for (const end of [a, c]) end.send(1, i);
-    for (const end of [a, b, c]) end.transport.setPeers({ a: a.address, b: b.address, c: c.address });
+    for (const end of [a, b, c]) end.factory.setPeers({ a: a.address, b: b.address, c: c.address });
     await harness.until('all has arrived', () => b.received.length >= 100);
     for (const from of [0, 2])
       deepStrictEqual(
@@ -83,7 +83,7 @@ export const DELIVERY: ConformanceCases = {
     a.send(1, 'meanwhile');
     const again = await harness.bank('b');
     again.send(0, 'second run');
-    a.transport.setPeers({ b: again.address });
+    a.factory.setPeers({ b: again.address });
     await harness.expectTexts(again, ['0:meanwhile']);
     await harness.expectTexts(a, ['1:first run', '1:second run']);
   },
@@ -125,7 +125,7 @@ export const DELIVERY: ConformanceCases = {
     const b = await harness.bank('b');
     const a = await harness.bank('a', { limits: { minBackoffMs: 10, maxBackoffMs: 320 } });
     const began = performance.now();
-    a.transport.setPeers({ b: relay.address });
+    a.factory.setPeers({ b: relay.address });
     await harness.until('it has dialled seven times', () => relay.connections >= 7);
     // Half of 10 + 20 + … + 320. A busy machine only makes it longer.
     ok(performance.now() - began >= 300, 'it dials without backing off');
@@ -149,16 +149,12 @@ export const DELIVERY: ConformanceCases = {
 
   async 'two manifests share a port, and nothing crosses over'(harness) {
     const { a, b } = await harness.pair();
-    const { successor: manifest, secrets } = harness.banks;
+    const { successor: manifest } = harness.banks;
     const peers = { b: b.address };
-    const nextA = await harness.start(
-      a.transport.beside({ manifest, bank: 'a', identity: secrets('a'), peers }),
-    );
+    const nextA = await harness.start(a.factory, 'a', { manifest });
     nextA.send(2, 'new');
     await harness.expectRefusals(b, 'other-manifest');
-    const nextB = await harness.start(
-      b.transport.beside({ manifest, bank: 'b', identity: secrets('b'), peers }),
-    );
+    const nextB = await harness.start(b.factory, 'b', { manifest });
     a.send(1, 'old');
     await harness.expectTexts(nextB, ['3:new']);
     await harness.expectTexts(b, ['0:old']);

@@ -3,9 +3,17 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { identity } from '../../../crypto/keys/identity.js';
 import { endorseLink } from '../../signer/link-endorsement.js';
-import { parseAddress } from '../connection-provider.js';
 import type { LinkLimits } from '../limits.js';
-import type { LinkEvent, LinkOptions, LinkRefusal, PeerStatus, PeerTransport } from '../types.js';
+import { parseAddress } from '../tcp.js';
+import type {
+  LinkEvent,
+  LinkRefusal,
+  Membership,
+  PeerStatus,
+  PeerTransport,
+  TcpOptions,
+  TcpTransport,
+} from '../types.js';
 import { Relay } from './relay.js';
 import { type TestBankName, type TestBanks, testBanks } from './test-banks.js';
 
@@ -24,6 +32,7 @@ export class Endpoint {
   readonly received: { from: number; bytes: Uint8Array }[] = [];
 
   constructor(
+    readonly factory: TcpTransport,
     readonly transport: PeerTransport,
     readonly events: LinkEvent[],
   ) {}
@@ -56,7 +65,9 @@ export class Endpoint {
   }
 }
 
-type Create = (options: LinkOptions) => PeerTransport | Promise<PeerTransport>;
+export type Create = (options: TcpOptions) => TcpTransport | Promise<TcpTransport>;
+
+export type BankOptions = Partial<TcpOptions & Pick<Membership, 'manifest' | 'bank' | 'identity'>>;
 
 /** The banks and the network of one case. */
 export class Harness {
@@ -82,23 +93,23 @@ export class Harness {
     }
   }
 
-  async bank(bank: TestBankName, options: Partial<LinkOptions> = {}): Promise<Endpoint> {
+  async bank(bank: TestBankName, options: BankOptions = {}): Promise<Endpoint> {
+    const { listen = '127.0.0.1:0', peers = {}, limits, ...membership } = options;
+    const factory = await this.create({ listen, peers, limits: { ...LIMITS, ...limits } });
+    return this.start(factory, bank, membership);
+  }
+
+  /** Starts links on a transport, by default under the first manifest. */
+  async start(factory: TcpTransport, bank: TestBankName, membership: Partial<Membership>): Promise<Endpoint> {
     const events: LinkEvent[] = [];
-    const transport = await this.create({
+    const transport = factory.links({
       manifest: this.banks.manifest,
       bank,
       identity: this.banks.secrets(bank),
-      listen: '127.0.0.1:0',
-      peers: {},
       onEvent: (event) => events.push(event),
-      ...options,
-      limits: { ...LIMITS, ...options.limits },
+      ...membership,
     });
-    return this.start(transport, events);
-  }
-
-  async start(transport: PeerTransport, events: LinkEvent[] = []): Promise<Endpoint> {
-    const end = new Endpoint(transport, events);
+    const end = new Endpoint(factory, transport, events);
     this.cleanups.push(() => transport.stop());
     await transport.start((from, bytes) => end.received.push({ from, bytes }));
     return end;
@@ -112,7 +123,7 @@ export class Harness {
   }
 
   /** Starts banks a and b, and waits until a has connected to b through a relay. */
-  async pair(limits: Partial<LinkLimits> = {}, ofA: Partial<LinkOptions> = {}) {
+  async pair(limits: Partial<LinkLimits> = {}, ofA: BankOptions = {}) {
     const b = await this.bank('b', { limits });
     const relay = await this.relay(b.address);
     const a = await this.bank('a', { limits, peers: { b: relay.address }, ...ofA });

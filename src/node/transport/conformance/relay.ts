@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { parseAddress } from '../connection-provider.js';
+import { parseAddress } from '../tcp.js';
 
 /**
  * A TCP proxy in front of one bank. Its address outlasts the bank's restarts, and it can read, alter or cut

@@ -26,12 +26,9 @@ const suite = defaultSuite(await loadBls());
 const { manifest, secrets } = dryRunConsortium(SERVERS.length, suite);
 const addresses = ports.split(',').map((port) => `127.0.0.1:${port}`);
 const transport = tlsTransport({
-  manifest,
-  bank: manifest.banks[index]!.id,
-  identity: secrets[index]!,
   peers: Object.fromEntries(manifest.banks.map(({ id }, i) => [id, addresses[i]!])),
   listen: addresses[index]!,
-});
+}).links({ manifest, bank: manifest.banks[index]!.id, identity: secrets[index]! });
 
 let syncs = 0;
 const store = await SqliteStore.open(join(folder, `${index}.db`));
