@@ -9,11 +9,13 @@
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { DecideKey } from './data/outcome/host-rules.js';
+export type { Break, ReconciledTable } from './data/outcome/reconciled-table.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
 export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
+export type { Row, RowInput } from './data/schema/row.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
-export { defineSchema } from './data/schema/schema-json.js';
+export { defineSchema, parseSchema } from './data/schema/schema-json.js';
 export type { BankDataset, ReconcileOptions } from './protocol/local/options.js';
 export type { Reconcile, ResultRules } from './protocol/local/result-rules.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';

@@ -1,4 +1,4 @@
-import { expectKnownOptions } from './protocol/local/option-error.js';
+import { expectKnownOptions } from './data/option-error.js';
 import type { ReconcileOptions } from './protocol/local/options.js';
 import type { ReconcileOutcome } from './report/model/dry-run-report.js';
 

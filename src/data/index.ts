@@ -59,7 +59,7 @@ export {
   type SchemaError,
   schemaCodec,
 } from './schema/schema.js';
-export { defineSchema } from './schema/schema-json.js';
+export { defineSchema, parseSchema } from './schema/schema-json.js';
 export * from './schema/value.js';
 export { Sketch } from './sketch/sketch.js';
 export { SketchDecoder } from './sketch/sketch-decoder.js';

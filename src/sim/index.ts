@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 
+export type { OptionError } from '../data/option-error.js';
 export {
   type BankKeys,
   type Consortium,
@@ -19,7 +20,6 @@ export type {
   Suspicion,
 } from '../protocol/local/epoch-record.js';
 export { memoisedSuite } from '../protocol/local/memoised-suite.js';
-export type { OptionError } from '../protocol/local/option-error.js';
 export type { DryRunOptions, ProfileOptions, ProofOptions } from '../protocol/local/options.js';
 export type { DryRunProofs, DryRunProver } from '../protocol/local/proof-host.js';
 export { Random, type RandomError } from '../protocol/local/random.js';

@@ -2,7 +2,7 @@ import { isConcordatError } from '../crypto/encoding/error.js';
 import { listedNames } from '../data/resolve/bank-names.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { defineSchema } from '../data/schema/schema-json.js';
+import { parseSchema } from '../data/schema/schema-json.js';
 import { inputError, usageError } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';
@@ -27,7 +27,7 @@ export function readSchemaFile(file: string): SchemaFile {
   const { dialects = {}, ...rest } = isPlainObject(json) ? json : {};
   if (!isPlainObject(dialects)) inputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
   try {
-    return { file, schema: defineSchema(isPlainObject(json) ? rest : json), dialects };
+    return { file, schema: parseSchema(isPlainObject(json) ? rest : json), dialects };
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     const position = isConcordatError(error, 'SCHEMA_INVALID')

@@ -21,7 +21,6 @@ it('the root entry reaches no simulator, and loads the protocol only on demand',
     for (const { path, kind, external } of metafile.inputs[file]!.imports)
       if (kind === 'import-statement' && !external) eager.add(path);
   expect([...eager].filter((file) => /^src\/(protocol|report)\//.test(file)).sort()).toEqual([
-    'src/protocol/local/option-error.ts',
     'src/protocol/seal/verify-seal.ts',
   ]);
 });

@@ -1,5 +1,5 @@
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { defineSchema } from '../../src/data/index.js';
+import { parseSchema } from '../../src/data/index.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import type { SourceRow } from '../../src/sources/index.js';
@@ -89,7 +89,7 @@ export const IN_UTC = defineDialect({ zone: 'Z' });
 export function verdicts(row: SourceRow, dialect = defineDialect({})): string[] {
   return CASES.map(({ field: declared, text }, column) => {
     const fields = { id: { type: 'integer' }, value: { ...declared, optional: true } };
-    const field = defineSchema({
+    const field = parseSchema({
       name: 'one',
       version: 1,
       absence: 'abstain',

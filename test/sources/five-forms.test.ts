@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { asyncBufferFromFile, parquetReadObjects } from 'hyparquet';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { Dataset, defineSchema } from '../../src/data/index.js';
+import { Dataset, parseSchema } from '../../src/data/index.js';
 import { recordsRoot } from '../../src/data/records/records-root.js';
 import { readRecords } from '../../src/node/service/data-source.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
@@ -104,7 +104,7 @@ const SCHEMA = {
     settled: { type: 'boolean' },
   },
 };
-const schema = defineSchema(SCHEMA);
+const schema = parseSchema(SCHEMA);
 const sampleOf = (length: number): TestTable => ({
   types: {
     reference: 'text',

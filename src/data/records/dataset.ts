@@ -5,14 +5,16 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import type { Field } from '../schema/field.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectKnownOptions, expectSchema, optionError, signalOption } from '../option-error.js';
 import { redactKey } from '../schema/redaction.js';
+import { type IgnoredProperties, type OnlyFields, type Row, type RowInput, toRows } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';
-import { readValue, type Value, valueError } from '../schema/value.js';
+import type { Value } from '../schema/value.js';
 import { KeyIndex, searchKey, sortByKey } from './key-order.js';
 import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from './record.js';
 import { DIGEST, type Entry, type RecordStorage, RecordStore } from './record-store.js';
+import { type AsyncRowOptions, loadAsync, numberingRows, type RowOptions, rowLoader } from './row-loader.js';
 
 export type { Entry } from './record-store.js';
 
@@ -91,7 +93,8 @@ export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
  * console.log(dataset.size, dataset.entries.map(({ values }) => values[1]).sort()); // 2 [ 1250n, 700n ]
  * ```
  */
-export class Dataset {
+// biome-ignore lint/suspicious/noExplicitAny: a dataset whose rows are of unknown type must fit every typed schema.
+export class Dataset<S extends Schema = any> {
   /** The schema of the records. */
   readonly schema: Schema;
   /** @internal The storage of the records, which other datasets may share. */
@@ -201,7 +204,10 @@ export class Dataset {
    * cause; `DATASET_DUPLICATE_KEY` if two rows have the same key
    */
   static fromRecords(schema: Schema, rows: Iterable<readonly Value[]>): Dataset {
-    return Dataset.build(schema, (add) => forEachRow(rows, add));
+    return Dataset.build(schema, (add) => {
+      const load = numberingRows(add);
+      for (const row of rows) load(row);
+    });
   }
 
   /**
@@ -289,22 +295,58 @@ export class Dataset {
   }
 
   /**
-   * Builds a dataset from objects with one property for each field. A missing or undefined property counts as
-   * null, and unknown properties are ignored.
+   * Builds a dataset from objects with one property for each field. {@link RowInput} lists the forms that a
+   * value may have. A property that is not a field is refused, by the compiler too, unless `options.ignore`
+   * names it.
    *
-   * Strings are normalised and parsed like table cells (`readValue`). A bigint is taken as the value itself,
-   * which for a decimal is in units of its last digit. A safe integer is accepted for integers, dates and
-   * timestamps. A number is refused for a decimal, because 12 could mean 12.00 or 0.12.
-   * @throws {@link DatasetError} as {@link Dataset.fromRecords} does
+   * @throws `DATASET_ROW_INVALID` with the number of the row, counted from 0; `DATASET_DUPLICATE_KEY`;
+   * `OPTION_INVALID`
    */
-  static fromObjects(schema: Schema, rows: Iterable<Readonly<Record<string, unknown>>>): Dataset {
-    const property = (row: Readonly<Record<string, unknown>>, field: Field): unknown => {
-      if (typeof row !== 'object' || row === null)
-        return valueError(field.name, `is missing: the row is ${row}`);
-      return Object.hasOwn(row, field.name) ? row[field.name] : null;
-    };
-    return Dataset.build(schema, (add) =>
-      forEachRow(rows, (row) => add(schema.fields.map((field) => readProperty(field, property(row, field))))),
+  static fromObjects<S extends Schema, R extends RowInput<S>, const Ignored extends IgnoredProperties = []>(
+    schema: S,
+    rows: Iterable<R> & OnlyFields<R, S, Ignored>,
+    options: RowOptions<Ignored> = {},
+  ): Dataset<S> {
+    expectKnownOptions(options, { ignore: true });
+    if (!hasMethod(rows, Symbol.iterator))
+      optionError(
+        'rows',
+        'is not an iterable: await a promise, and pass an async iterable to Dataset.fromAsync',
+      );
+    const { add, end } = Dataset.builder(expectSchema(schema));
+    const load = rowLoader(schema, options.ignore, add);
+    for (const row of rows) load(row);
+    return end();
+  }
+
+  /**
+   * Builds a dataset like {@link Dataset.fromObjects}, from a database cursor, a stream or any other async
+   * iterable. It keeps no row object, and closes the source if a row is refused or the signal aborts.
+   *
+   * @throws as {@link Dataset.fromObjects} does; the source's own error; the reason of `options.signal`
+   */
+  static async fromAsync<
+    S extends Schema,
+    R extends RowInput<S>,
+    const Ignored extends IgnoredProperties = [],
+  >(
+    schema: S,
+    rows: (AsyncIterable<R> | Iterable<R>) & OnlyFields<R, S, Ignored>,
+    options: AsyncRowOptions<Ignored> = {},
+  ): Promise<Dataset<S>> {
+    expectKnownOptions(options, { ignore: true, signal: true });
+    if (!hasMethod(rows, Symbol.asyncIterator) && !hasMethod(rows, Symbol.iterator))
+      optionError('rows', 'is neither an async iterable nor an iterable');
+    const { add, end } = Dataset.builder(expectSchema(schema));
+    await loadAsync(rows, rowLoader(schema, options.ignore, add), signalOption(options.signal));
+    return end();
+  }
+
+  /** Returns all records as new rows, in the order of their keys. */
+  toObjects(): Row<S>[] {
+    return toRows(
+      this.schema,
+      Array.from(this.rows, (row) => this.store.entry(row).values),
     );
   }
 }
@@ -357,6 +399,9 @@ function mergeRows(
   return out.slice(0, end);
 }
 
+const hasMethod = (value: unknown, name: symbol): boolean =>
+  typeof value === 'object' && value !== null && name in value;
+
 function throwKeyUnknown(place: number): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_KEY_UNKNOWN', place },
@@ -364,53 +409,9 @@ function throwKeyUnknown(place: number): never {
   );
 }
 
-/** Calls `add` for every row, and adds the row number to any error. */
-function forEachRow<R>(rows: Iterable<R>, add: (row: R) => void): void {
-  let row = 0;
-  for (const each of rows) {
-    try {
-      add(each);
-    } catch (error) {
-      if (!isConcordatError(error) || error.code === 'DATASET_DUPLICATE_KEY') throw error;
-      const detail = { code: 'DATASET_ROW_INVALID', row, reason: error.message } as const;
-      throw new ConcordatError<DatasetError>(detail, `row ${row}: ${error.message}`, { cause: error });
-    }
-    row++;
-  }
-}
-
 function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_DUPLICATE_KEY', row, earlier, key, identical },
     `row ${row}: row ${earlier} has the key ${JSON.stringify(key)} too`,
   );
-}
-
-function readProperty(field: Field, property: unknown): Value {
-  switch (typeof property) {
-    case 'string':
-      return readValue(field, property);
-    case 'undefined':
-      return null;
-    case 'number':
-      if (field.type === 'decimal')
-        return valueError(field.name, 'is a number: give a decimal as text or bigint');
-      if (!Number.isInteger(property)) return valueError(field.name, `is ${property}, not a whole number`);
-      if (!Number.isSafeInteger(property))
-        return valueError(
-          field.name,
-          'is a number above 2^53, which is not exact: give it as text or bigint',
-        );
-      return BigInt(property);
-    case 'bigint':
-    case 'boolean':
-      return property;
-    default:
-      if (property === null) return null;
-      // A Date is refused because its day depends on the time zone.
-      return valueError(
-        field.name,
-        `is of type ${Object.prototype.toString.call(property).slice(8, -1)}: give it as text`,
-      );
-  }
 }

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import type { FieldDefinition, InferredTypes, SchemaDefinition } from './definition.js';
 import {
   DEFAULT_PIVOT,
   DEFAULT_STRING_BYTES,
@@ -76,31 +77,15 @@ const fieldShape = v.variant('type', [
 type FieldJson = v.InferOutput<typeof fieldShape>;
 
 /**
- * Creates a schema from the parsed JSON of a `schema.json` document. Unknown members are refused, so that a
- * misspelt one is not silently ignored.
+ * Creates a schema from a literal, and infers the type of its rows: `Row<typeof schema>`.
  *
- * Members of the schema:
- * - `name`, `version`, `absence` (`vote` or `abstain`), `key` (field names) and `fields` (by name) are required.
- * - `asOf` names the date field by which records are selected as of a given day.
- * - `partition` has `index`, `count` and optionally `bounds`, as the function `partition` produces them.
- * - `breaks` has `reasons`, the reason codes of the break ledger, and `overrideBanks`, the number of banks
- *   that must sign an override (always at least f + 1).
- * - `questions` is left by `concordat schema infer`. A schema with a remaining question is refused.
+ * The compiler refuses an unknown type or setting, a key that names no field, and a decimal without a scale. A
+ * definition that is kept in a variable needs `as const`. For JSON, use {@link parseSchema}.
  *
- * Members of a field:
- * - `type` is required. A decimal needs `scale`, and an enum needs `values`. A string may have `maxLength`
- *   (default 1024 bytes). A date may have `formats` besides `yyyy-MM-dd`, and `pivot` (default 69).
- * - `columns` lists the accepted column headers; the default is the field's name.
- * - `optional` and `sensitive` default to false, `normalise` to no steps, and `resolve` to `majority`.
- * - `empty` is `value` (the default), or `abstain` if an empty field makes no claim.
- * - `tolerance` is a number as text: in the field's own unit, in days for a date, or in milliseconds for a
- *   timestamp.
- * - `min` and `max` are numbers as text, which bound an integer or decimal.
- *
- * @throws {@link SchemaError} `SCHEMA_INVALID` with the path of the first problem
+ * @throws `SCHEMA_INVALID` with the path of the first problem
  * @example
  * ```ts
- * import { defineSchema } from 'concordat';
+ * import { defineSchema, type Row } from 'concordat';
  *
  * const schema = defineSchema({
  *   name: 'accounts',
@@ -109,14 +94,44 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  *   key: ['account'],
  *   fields: {
  *     account: { type: 'integer' },
- *     owner: { type: 'string', normalise: ['trim', 'upper'] },
+ *     owner: { type: 'string', optional: true, normalise: ['trim', 'upper'] },
  *     balance: { type: 'decimal', scale: 2, resolve: 'median', tolerance: '0.01' },
  *   },
  * });
- * console.log(schema.fields.map(({ name }) => name), schema.digest.length); // [ 'account', 'owner', 'balance' ] 32
+ * const row: Row<typeof schema> = { account: 1n, owner: null, balance: '12.50' };
+ * console.log(schema.key, row.balance); // [ 'account' ] 12.50
  * ```
+ * @category Schemas and rows
+ * @stable
  */
-export function defineSchema(json: unknown): Schema {
+export function defineSchema<
+  const Name extends string,
+  const Fields extends Readonly<Record<string, FieldDefinition>>,
+  const Key extends keyof Fields & string,
+>(definition: SchemaDefinition<Name, Fields, Key>): Schema<InferredTypes<Name, Fields, Key>> {
+  return parseSchema(definition) as unknown as Schema<InferredTypes<Name, Fields, Key>>;
+}
+
+/**
+ * Creates a schema from the parsed JSON of a `schema.json` file, which has the members that {@link defineSchema}
+ * takes. The compiler knows nothing about its rows, so they are checked only at run time.
+ *
+ * Unknown members are refused, so that a misspelt one is not silently ignored. So is a schema in which
+ * `concordat schema infer` left a question open.
+ *
+ * @throws `SCHEMA_INVALID` with the path of the first problem
+ * @example
+ * ```ts
+ * import { parseSchema } from 'concordat';
+ *
+ * const text = `{ "name": "accounts", "version": 1, "absence": "vote", "key": ["account"],
+ *   "fields": { "account": { "type": "integer" } } }`;
+ * console.log(parseSchema(JSON.parse(text)).key); // [ 'account' ]
+ * ```
+ * @category Schemas and rows
+ * @stable
+ */
+export function parseSchema(json: unknown): Schema {
   const { fields, asOf, questions, ...rest } = parseShape(schemaShape, json, '');
   if (questions.length > 0)
     schemaError(
@@ -125,6 +140,11 @@ export function defineSchema(json: unknown): Schema {
     );
   if (asOf !== undefined && !Object.hasOwn(fields, asOf))
     schemaError('asOf', `${JSON.stringify(asOf)} is not a field`);
+  if (Object.hasOwn(fields, 'toJSON'))
+    schemaError(
+      'fields.toJSON',
+      'is a name that JavaScript reserves: rename the field, and list it in `columns`',
+    );
   return buildSchema({
     ...rest,
     fields: Object.entries(fields).map(([name, field]) => ({

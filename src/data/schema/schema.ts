@@ -4,6 +4,7 @@
  * `field.ts` defines the field types, and `value.ts` parses, checks and formats their values.
  */
 
+import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -22,6 +23,8 @@ import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
 import { fieldCodec } from './field-codec.js';
 import { partitionCodec, partitionProblem, type SchemaPartition } from './key-range.js';
 import { columnKey } from './normalise.js';
+import type { SchemaTypes } from './row.js';
+import { validateRow } from './standard-schema.js';
 
 /** The reason why a schema is invalid. `path` locates the problem, for example `fields.balance.scale`. */
 export type SchemaError = { readonly code: 'SCHEMA_INVALID'; readonly path: string; readonly reason: string };
@@ -77,12 +80,39 @@ export interface SchemaBody {
   readonly breaks?: BreakPolicy;
 }
 
-/** A validated, immutable schema. Create one with `defineSchema` or decode one with {@link schemaCodec}. */
-export interface Schema extends SchemaBody {
-  /** The index in `fields` of each key field, in the order of `key`. */
+/**
+ * A validated, immutable description of a table: its fields, its key and the rules that resolve conflicts.
+ *
+ * `defineSchema` returns a schema whose type argument describes its rows, and `parseSchema` a plain `Schema`.
+ * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
+ * that validates one row, so any library that accepts such validators accepts it.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export interface Schema<Types extends SchemaTypes = SchemaTypes> extends SchemaBody {
+  /** @internal The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
   /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
   readonly digest: Uint8Array;
+  /** The Standard Schema v1 interface. `validate` is synchronous, and converts a `RowInput` to a `Row`. */
+  readonly '~standard': StandardSchemaV1.Props<Types['input'], Types['row']>;
+  /** The inferred types, which `Row` and `RowInput` read. The property does not exist at run time. */
+  readonly '~types'?: Types;
+}
+
+/**
+ * Adds the Standard Schema interface and freezes the schema. The interface is not enumerable, so that equal
+ * schemas compare as equal, and a copy does not validate under the original's fields.
+ */
+function completeSchema(members: Omit<Schema, '~standard'>): Schema {
+  const schema = members as Schema;
+  const standard: Schema['~standard'] = {
+    version: 1,
+    vendor: 'concordat',
+    validate: (row) => validateRow(schema, row),
+  };
+  return Object.freeze(Object.defineProperty(schema, '~standard', { value: Object.freeze(standard) }));
 }
 
 /**
@@ -103,7 +133,7 @@ export function buildSchema(body: SchemaBody): Schema {
   if (misfit) schemaError('partition', misfit);
   const digest = hash('schema', encode(bodyCodec, body));
   const fields = Object.freeze(body.fields.map((field) => Object.freeze(field)));
-  return Object.freeze({
+  return completeSchema({
     name: body.name,
     version: body.version,
     absence: body.absence,
@@ -237,7 +267,7 @@ const EMPTY_BODY: SchemaBody = { name: 'none', version: 0, absence: 'abstain', k
  * The schema of a consortium that has no table, and only replicates operations or takes decisions. It has no
  * fields, so no dataset can be read under it. `defineSchema` never returns it.
  */
-export const NO_TABLE: Schema = Object.freeze({
+export const NO_TABLE: Schema = completeSchema({
   ...EMPTY_BODY,
   keyIndexes: [],
   digest: hash('schema', encode(bodyCodec, EMPTY_BODY)),

@@ -1,4 +1,5 @@
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
+import { optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OprfCountsSource } from '../oprf/budget-counts.js';
 import { OprfClient } from '../oprf/client.js';
@@ -10,7 +11,6 @@ import { OprfServer } from '../oprf/server.js';
 import type { Suite } from '../signing/suite.js';
 import type { Consortium } from './consortium.js';
 import type { OprfRecord } from './epoch-record.js';
-import { optionError } from './option-error.js';
 
 /** The bytes of an OPRF input, of an OPRF element and of an OPRF output. */
 const ITEM_BYTES = 32;

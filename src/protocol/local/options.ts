@@ -1,5 +1,6 @@
 // The options that `reconcile` and the simulator share, and their validation.
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
@@ -17,7 +18,6 @@ import { oprfCost } from '../oprf/messages.js';
 import type { OprfLimits } from '../oprf/terms.js';
 import { loadSuite } from '../signing/load-suite.js';
 import type { Suite } from '../signing/suite.js';
-import { choiceOption, integerOption, optionError } from './option-error.js';
 import type { DryRunProver } from './proof-host.js';
 import { describeRules, expectFunctions, type ResultRules, resultRulesOf } from './result-rules.js';
 

@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
+import { optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../config/manifest.js';
 import {
@@ -13,7 +14,6 @@ import {
 import { findFalseClaim } from '../statistics/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../wire/proofs.js';
 import type { ProofCost } from './epoch-record.js';
-import { optionError } from './option-error.js';
 import type { Random } from './random.js';
 
 /**

@@ -1,9 +1,9 @@
+import { optionError } from '../../data/option-error.js';
 import type { DecideKey } from '../../data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Resolver } from '../../data/resolve/resolve.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { optionError } from './option-error.js';
 
 /** Computes the result of an epoch from its agreed inputs. */
 export type Reconcile = (request: ReconcileRequest) => Outcome;

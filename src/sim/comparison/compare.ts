@@ -5,10 +5,10 @@
  */
 
 import { loadBls } from '../../crypto/bls/load.js';
+import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import { MAX_BANKS_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
 import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
-import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { BATCH_SIZE } from '../../replication/operations/operation.js';
 import { ENGINE_NAMES } from '../../replication/setup.js';

@@ -4,10 +4,10 @@
  */
 
 import { loadBls } from '../../crypto/bls/load.js';
+import { expectKnownOptions, optionError } from '../../data/option-error.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { createConsortium } from '../../protocol/local/consortium.js';
-import { expectKnownOptions, optionError } from '../../protocol/local/option-error.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';

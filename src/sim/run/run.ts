@@ -1,11 +1,12 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
+
+import { optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectTolerance } from '../../protocol/config/quorum.js';
 import { freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { PROGRESS_EVERY } from '../../protocol/local/local-run.js';
-import { optionError } from '../../protocol/local/option-error.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
 import { dryRunReport, type FinishedRun, wallClock } from '../../report/model/dry-run-report.js';

@@ -1,4 +1,4 @@
-import { expectKnownOptions, optionError } from '../../protocol/local/option-error.js';
+import { expectKnownOptions, optionError } from '../../data/option-error.js';
 import {
   bankIndexOf,
   RECONCILE_OPTIONS,

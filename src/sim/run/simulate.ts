@@ -1,11 +1,6 @@
+import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import {
-  choiceOption,
-  expectKnownOptions,
-  integerOption,
-  optionError,
-} from '../../protocol/local/option-error.js';
 import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';

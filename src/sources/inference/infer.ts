@@ -8,7 +8,7 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
-import { defineSchema } from '../../data/schema/schema-json.js';
+import { parseSchema } from '../../data/schema/schema-json.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
 import { type ColumnGuess, guessColumns } from './column.js';
@@ -22,7 +22,7 @@ export interface Question {
 }
 
 /**
- * The content of a proposed schema file. It always has questions, and `defineSchema` refuses it until they
+ * The content of a proposed schema file. It always has questions, and `parseSchema` refuses it until they
  * are removed.
  */
 export interface ProposedSchema {
@@ -109,7 +109,7 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
 function trialRead(schema: object, dialect: object, { bank, columns, rows }: TableSample): string | null {
   try {
     const head = { name: bank, header: { line: 1, cells: columns }, notices: [] };
-    const table = new TableLoader(defineSchema(schema), head, defineDialect(dialect), true);
+    const table = new TableLoader(parseSchema(schema), head, defineDialect(dialect), true);
     table.add(rows);
     const [bad] = table.end().badRows;
     return bad ? `line ${bad.line}` : null;

@@ -8,8 +8,8 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { RecordSorter } from '../../data/paged/record-sorter.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { nearestName } from '../../data/schema/spelling.js';
 import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
-import { nearestColumn } from '../readers/csv/header-hint.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
 import { cellDialect, RowFilter } from './row-filter.js';
@@ -125,7 +125,7 @@ function headerNotices(schema: Schema, { unknown, columnOf }: ColumnMapping): st
   }
   for (const [i, { name, columns }] of schema.fields.entries()) {
     if (columnOf[i]! >= 0) continue;
-    const nearest = nearestColumn(unknown, columns);
+    const nearest = nearestName(unknown, columns);
     notices.push(
       `no column for the optional "${name}", so every row lacks it (looked for ${columns.map((column) => JSON.stringify(column)).join(', ')})` +
         (nearest === null ? '' : `; the column most like it is ${JSON.stringify(nearest.trim())}`),

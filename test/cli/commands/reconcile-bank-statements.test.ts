@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { defineSchema } from '../../../src/data/index.js';
+import { parseSchema } from '../../../src/data/index.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { openSource, readSource, statementSchema } from '../../../src/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';
@@ -30,7 +30,7 @@ async function read(text: string) {
   return { rows, notices: source.notices.join('\n') };
 }
 async function records(name: string, text: string) {
-  const { dataset } = await readSource(defineSchema(statementSchema(name)), await open(text));
+  const { dataset } = await readSource(parseSchema(statementSchema(name)), await open(text));
   return dataset.entries.map(({ values }) => values);
 }
 const bare = (entry: string, closing = 'C260302EUR1,') =>

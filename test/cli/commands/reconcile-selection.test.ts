@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { defineSchema, schemaCodec } from '../../../src/data/index.js';
+import { parseSchema, schemaCodec } from '../../../src/data/index.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
 import type { Manifest } from '../../../src/protocol/index.js';
 import { defineDialect, readCsv, statementSchema } from '../../../src/sources/index.js';
@@ -15,7 +15,7 @@ const fields = {
   who: { type: 'string', sensitive: true, columns: ['Name'] },
 };
 const json = { name: 'x', version: 1, absence: 'vote', key: ['k'], asOf: 'day', fields };
-const schema = defineSchema(json);
+const schema = parseSchema(json);
 const TABLE = 'k,day,sum,Name,State\n1,30.12.2025,9,a,open\n2,31.12.2025,10.0,b,done\n3,1.1.2026,,c,void\n';
 const keys = (where: string[], more = '') =>
   readCsv(schema, Buffer.from(TABLE + more), { file: 'a', dialect: defineDialect({ where }) })
@@ -96,8 +96,8 @@ describe('rows are chosen', () => {
 
   it('as of a field that the schema binds', () => {
     expect(decode(schemaCodec, encode(schemaCodec, schema))).toEqual(schema);
-    expect(defineSchema({ ...json, asOf: undefined }).digest).not.toEqual(schema.digest);
-    for (const asOf of ['sum', 'k', 'nothing']) expect(() => defineSchema({ ...json, asOf })).toThrow('asOf');
+    expect(parseSchema({ ...json, asOf: undefined }).digest).not.toEqual(schema.digest);
+    for (const asOf of ['sum', 'k', 'nothing']) expect(() => parseSchema({ ...json, asOf })).toThrow('asOf');
   });
 
   it('on the command line, which says how many are left out', async () => {
@@ -125,7 +125,7 @@ describe('rows are chosen', () => {
       asOf: 1,
       where: ['reversal = false'],
     };
-    const manifest = { schema: defineSchema(statementSchema('statement')) } as Manifest;
+    const manifest = { schema: parseSchema(statementSchema('statement')) } as Manifest;
     const size = async (timezone: string) =>
       (
         await readRecords(

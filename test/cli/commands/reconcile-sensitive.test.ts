@@ -1,6 +1,6 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { Dataset, parseSchema } from '../../../src/data/index.js';
 import { RESULT_FILES } from '../../../src/node/operator/result-reader.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
@@ -114,7 +114,7 @@ describe('canary values', () => {
   it('are not in the errors of the library', () => {
     const good = { iban: 'Qz!', branch: '1', owner: 'x', salary: '1', born: '1931-01-01', city: 'x' };
     for (const rows of [[good, good], [{ ...good, salary: 'Qz!' }], [{ ...good, born: '1/2/1931' }]])
-      expect(() => Dataset.fromObjects(defineSchema(schemaOf(true)), rows)).toThrow(
+      expect(() => Dataset.fromObjects(parseSchema(schemaOf(true)), rows)).toThrow(
         /^(?!.*(Qz!|1931)).*\*{3}/,
       );
   });
@@ -124,7 +124,7 @@ describe('canary values', () => {
       epochs: { gatherMs: 600_000 },
       data: { source: 'data.csv', skipBadRows: true, where: ['branch = 1'] },
     });
-    const manifest = manifestDocument(founded(KEYS, defineSchema(schemaOf(true))));
+    const manifest = manifestDocument(founded(KEYS, parseSchema(schemaOf(true))));
     for (const [i, bank] of BANKS.entries()) {
       world.write(`${bank}/manifest.json`, manifest);
       writeFileSync(world.at(`${bank}/data.csv`), exportOf(i));

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { ProposedSchema } from '../../../src/sources/inference/infer.js';
 import { externalPath, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { writeTable } from '../../sources/forms.js';
@@ -51,7 +51,7 @@ describe('a proposed schema', () => {
       folder.write('b.csv', 'id,day,sum\n1,1/31/2025,1234.5\n'),
     ];
     const { dialects: _, ...schema } = await infer('--out', 's.json', '--json', ...files);
-    expect(() => defineSchema(schema)).toThrow('still open');
+    expect(() => parseSchema(schema)).toThrow('still open');
     folder.alter('s.json', { questions: schema.questions.slice(-1) });
     expect(refusal(await run('reconcile', '--schema', 's.json', ...files), 2)).toContain('1 still open');
     folder.alter('s.json', { questions: [] });

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { AccuCopy } from '../../../src/data/advice/accu-copy.js';
 import {
   breakPatterns,
-  defineSchema,
   discoverTruth,
   isOpened,
+  parseSchema,
   parseValue,
   reconcileOutcome,
   type Schema,
@@ -14,7 +14,7 @@ import {
 import { requestOf } from '../outcome/reconcile-fixture.js';
 
 const schemaOf = (x: object) =>
-  defineSchema({
+  parseSchema({
     name: 't',
     version: 1,
     absence: 'abstain',

@@ -5,14 +5,14 @@ import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { classify, isOpened } from '../../../src/data/conflict/key-class.js';
 import { describeOutcome, type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { codeOf } from '../../code-of.js';
 import { requestOf } from './reconcile-fixture.js';
 
 type Empty = 'value' | 'abstain' | undefined;
 const contacts = (empty: Empty, resolve: object | string = 'majority'): Schema =>
-  defineSchema({
+  parseSchema({
     name: 'contacts',
     version: 1,
     absence: 'abstain',
@@ -246,7 +246,7 @@ describe('a schema', () => {
 
   it('refuses it of a field that is never empty, and any other word', () => {
     const withField = (field: object) =>
-      codeOf(() => defineSchema({ ...base, fields: { id: { type: 'integer' }, phone: field } }));
+      codeOf(() => parseSchema({ ...base, fields: { id: { type: 'integer' }, phone: field } }));
     const base = { name: 'c', version: 1, absence: 'abstain', key: ['id'] };
     expect(withField({ type: 'string', empty: 'abstain' })).toBe('SCHEMA_INVALID');
     expect(withField({ type: 'string', empty: 'value' })).toBe('SCHEMA_INVALID');

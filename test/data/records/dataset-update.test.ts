@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { compareBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset, type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord, keyDigest, recordDigest } from '../../../src/data/records/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
-const accounts = defineSchema({
+const accounts = parseSchema({
   name: 'book',
   version: 1,
   absence: 'vote',
@@ -51,7 +51,7 @@ describe('a dataset', () => {
   });
 
   it('holds records of any length side by side', () => {
-    const long = defineSchema({
+    const long = parseSchema({
       ...{ name: 'long', version: 1, absence: 'vote', key: ['id'] },
       fields: { id: { type: 'integer' }, ...texts(5) },
     });

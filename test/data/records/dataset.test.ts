@@ -4,11 +4,11 @@ import { compareBytes } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { decodeRecord, encodeRecord, keyDigest, recordDigest } from '../../../src/data/records/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { everyType } from '../schema/schemas.js';
 
-const accounts = defineSchema({
+const accounts = parseSchema({
   name: 'book',
   version: 1,
   absence: 'vote',

@@ -14,7 +14,7 @@ import {
 } from '../../../src/data/records/record.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { everyType, everyTypeJson } from '../schema/schemas.js';
 
@@ -202,7 +202,7 @@ describe('records', () => {
     const fields = Object.fromEntries(
       ['id', 'a', 'b', 'c', 'd', 'e'].map((name) => [name, { type: 'string', maxLength: 16_384 }]),
     );
-    const wide = defineSchema({ name: 'wide', version: 1, absence: 'vote', key: ['id'], fields });
+    const wide = parseSchema({ name: 'wide', version: 1, absence: 'vote', key: ['id'], fields });
     const tooLarge = expect.objectContaining({ code: 'ENCODING_TOO_LARGE' });
     expect(() => encodeRecord(wide, Array(6).fill('x'.repeat(16_384)))).toThrow(tooLarge);
     expect(() => decodeRecord(wide, new Uint8Array(MAX_RECORD_BYTES + 1))).toThrow(tooLarge);
@@ -210,7 +210,7 @@ describe('records', () => {
 });
 
 describe('digests', () => {
-  const other = defineSchema({ ...everyTypeJson, version: 2 });
+  const other = parseSchema({ ...everyTypeJson, version: 2 });
 
   it('of keys see the key fields only', () => {
     fc.assert(

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { normaliseText } from '../../../src/data/schema/normalise.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 
 const schemaWith = (normalise: unknown) =>
-  defineSchema({
+  parseSchema({
     name: 's',
     version: 1,
     absence: 'vote',

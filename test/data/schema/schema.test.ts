@@ -4,14 +4,14 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { everyType, everyTypeJson, schemaWith } from './schemas.js';
 
 const refused = (path: string) =>
   expect.objectContaining({ code: 'SCHEMA_INVALID', detail: expect.objectContaining({ path }) });
 const with_ = (change: object): unknown => ({ ...everyTypeJson, ...change });
 
-describe('defineSchema', () => {
+describe('parseSchema', () => {
   it('fills in the defaults that the documentation states', () => {
     const schema = schemaWith({ type: 'string' });
     expect(schema.fields[1]).toEqual({
@@ -28,7 +28,7 @@ describe('defineSchema', () => {
   });
 
   it('takes the schema of the documentation', () => {
-    const schema = defineSchema({
+    const schema = parseSchema({
       name: 'failed-banks',
       version: 1,
       absence: 'abstain',
@@ -70,7 +70,7 @@ describe('defineSchema', () => {
   it('keeps the fields in their order and the key in its own', () => {
     expect(everyType.fields.map(({ name }) => name)).toEqual(Object.keys(everyTypeJson.fields));
     expect(everyType.keyIndexes).toEqual([0, 6]);
-    expect(defineSchema(with_({ key: ['kind', 'id'] })).keyIndexes).toEqual([6, 0]);
+    expect(parseSchema(with_({ key: ['kind', 'id'] })).keyIndexes).toEqual([6, 0]);
   });
 
   it('reads a tolerance in the units of the field', () => {
@@ -124,7 +124,7 @@ describe('defineSchema', () => {
       with_({ fields: { ...everyTypeJson.fields, 1: { type: 'boolean' } } }),
       'fields',
     ],
-  ])('refuses a schema with %s', (_, json, path) => expect(() => defineSchema(json)).toThrow(refused(path)));
+  ])('refuses a schema with %s', (_, json, path) => expect(() => parseSchema(json)).toThrow(refused(path)));
 
   it.each<[string, unknown, string]>([
     ['no type', {}, 'fields.x.type'],
@@ -189,14 +189,14 @@ describe('defineSchema', () => {
     ['a tolerance', { tolerance: '1' }, 'fields.id.tolerance'],
   ])('refuses a key field with %s', (_, change, path) => {
     const fields = { ...everyTypeJson.fields, id: { type: 'integer', ...change } };
-    expect(() => defineSchema(with_({ fields }))).toThrow(refused(path));
+    expect(() => parseSchema(with_({ fields }))).toThrow(refused(path));
   });
 
   it('never throws anything but a typed error, whatever the JSON', () => {
     fc.assert(
       fc.property(fc.oneof(fc.jsonValue(), fc.jsonValue().map(schemaJson)), (json) => {
         try {
-          defineSchema(json);
+          parseSchema(json);
         } catch (error) {
           expect(error).toBeInstanceOf(ConcordatError);
         }
@@ -210,7 +210,7 @@ function schemaJson(field: unknown): unknown {
 }
 
 describe('schemaCodec', () => {
-  const rich = defineSchema(
+  const rich = parseSchema(
     with_({
       fields: {
         ...everyTypeJson.fields,
@@ -246,7 +246,7 @@ describe('schemaCodec', () => {
     ['key', { key: ['kind', 'id'] }],
     ['fields', { fields: { ...everyTypeJson.fields, amount: { type: 'decimal', scale: 3 } } }],
   ])('puts %s under the digest', (_, change) => {
-    expect(defineSchema(with_(change)).digest).not.toEqual(everyType.digest);
+    expect(parseSchema(with_(change)).digest).not.toEqual(everyType.digest);
   });
 
   it('refuses every truncation and anything behind', () => {

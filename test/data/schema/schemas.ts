@@ -1,5 +1,5 @@
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 
 /** One field of every type, as JSON. */
 export const everyTypeJson = {
@@ -19,11 +19,11 @@ export const everyTypeJson = {
 };
 
 /** The schema of {@link everyTypeJson}. */
-export const everyType: Schema = defineSchema(everyTypeJson);
+export const everyType: Schema = parseSchema(everyTypeJson);
 
 /** A schema of one key and one field described by `json`, named `x`. */
 export function schemaWith(json: unknown): Schema {
-  return defineSchema({
+  return parseSchema({
     name: 'one',
     version: 1,
     absence: 'abstain',

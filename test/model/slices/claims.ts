@@ -1,6 +1,6 @@
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import type { Profile } from '../../../src/protocol/config/parameters.js';
 import { quorum } from '../../../src/protocol/config/quorum.js';
@@ -21,7 +21,7 @@ export function checkClaims(banks: number, faults: number, profile: Profile): Ch
   const chain = { disclosurePenalties: everybody.map(() => 0) };
   let cases = 0;
   for (const absence of ['abstain', 'vote'] as const) {
-    const schema = defineSchema({
+    const schema = parseSchema({
       name: 'model',
       version: 1,
       absence,

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { partition } from '../../../src/index.js';
 import { PageFile, StorageFault } from '../../../src/node/datasets/page-file.js';
 import { readDataset } from '../../../src/node/datasets/read-dataset.js';
@@ -16,7 +16,7 @@ import { inBatches, readSource, type Source } from '../../../src/sources/source.
 import type { ReadTable } from '../../../src/sources/table/table-loader.js';
 
 const schemaOf = (scale: number) =>
-  defineSchema({
+  parseSchema({
     name: 'book',
     version: 1,
     absence: 'abstain',

@@ -4,7 +4,7 @@ import { vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
@@ -29,7 +29,7 @@ import { reservePort } from '../../ports.js';
 export const BANKS = ['a', 'b', 'c', 'd'];
 export const PASSWORD = 'correct horse battery';
 export const suite = defaultSuite(await loadBls());
-const SCHEMA = defineSchema({
+const SCHEMA = parseSchema({
   name: 'x',
   version: 1,
   absence: 'abstain',

@@ -6,7 +6,7 @@ import { sliceCodec } from '../../../src/crypto/slices/slices.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { decodeRecord } from '../../../src/data/records/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
@@ -249,7 +249,7 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
     ),
     json('joining document', joiningDocuments(manifest, suite), readSetupDocument, CHEAP / 4),
     coded('schema', schemaCodec, [encode(schemaCodec, manifest.schema), encode(schemaCodec, everyType)]),
-    json('schema document', [everyTypeJson], defineSchema),
+    json('schema document', [everyTypeJson], parseSchema),
   ];
 }
 

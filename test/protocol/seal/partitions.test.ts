@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
-import { Dataset, defineSchema, partition } from '../../../src/index.js';
+import { Dataset, parseSchema, partition } from '../../../src/index.js';
 import {
   checkSeal,
   defaultSuite,
@@ -19,7 +19,7 @@ import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 
 const json = { name: 't', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } };
-const whole = defineSchema(json);
+const whole = parseSchema(json);
 const suite = defaultSuite(await loadBls());
 
 describe('partitions of a schema', () => {
@@ -42,7 +42,7 @@ describe('partitions of a schema', () => {
         }
       expect(Math.min(...sizes)).toBeGreaterThanOrEqual(bounds.length > 0 ? 20 : 10);
       expect(decode(schemaCodec, encode(schemaCodec, parts[1]!))).toEqual(parts[1]);
-      expect(defineSchema({ ...json, partition: { index: 1, count: 3, bounds } })).toEqual(parts[1]);
+      expect(parseSchema({ ...json, partition: { index: 1, count: 3, bounds } })).toEqual(parts[1]);
     },
   );
 
@@ -55,7 +55,7 @@ describe('partitions of a schema', () => {
   });
 
   it('order text by its bytes, as a database can', () => {
-    const [part] = partition(defineSchema({ ...json, fields: { id: { type: 'string' } } }), 3, [
+    const [part] = partition(parseSchema({ ...json, fields: { id: { type: 'string' } } }), 3, [
       'a',
       '\uff21',
     ]);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { proofsTable } from '../../../src/report/html/run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
@@ -63,7 +63,7 @@ it('what rests on rows that nobody can check is their number times the bounds', 
     fee: { type: 'integer', optional: true, min: '3', max: '5' },
     units: { type: 'integer' },
   };
-  const schema = defineSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
+  const schema = parseSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
   const dataset = (length: number) =>
     Dataset.fromRecords(
       schema,

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { reconcile } from '../../../src/reconcile.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 
-const schema = defineSchema({
+const schema = parseSchema({
   name: 'accounts',
   version: 1,
   absence: 'abstain',

@@ -1,6 +1,6 @@
 import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { Dataset, parseSchema } from '../../../src/data/index.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
@@ -39,7 +39,7 @@ describe('naive broadcast, compressed', () => {
 
   it('is measured of large datasets only when asked for, and of small ones unless refused', () => {
     const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 1000 } };
-    const schema = defineSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
+    const schema = parseSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
     const dataset = Dataset.fromRecords(
       schema,
       Array.from({ length: 2200 }, (_, i) => [BigInt(i), 'a'.repeat(1000)]),

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
 import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 
-const schema = defineSchema({
+const schema = parseSchema({
   name: 'accounts',
   version: 1,
   absence: 'abstain',
@@ -63,7 +63,7 @@ describe('the default rate limit', () => {
   it.each([1, 1024, 16_384])(
     'is the most that always fits one payload, with text of %i bytes',
     (maxLength) => {
-      const wide = defineSchema({
+      const wide = parseSchema({
         name: 'notes',
         version: 1,
         absence: 'vote',

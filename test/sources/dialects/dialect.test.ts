@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import type { Field } from '../../../src/data/schema/field.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { plainNumber } from '../../../src/sources/dialects/plain-number.js';
@@ -10,7 +10,7 @@ import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 
 const field = (json: object): Field =>
-  defineSchema({
+  parseSchema({
     name: 's',
     version: 1,
     absence: 'vote',
@@ -265,7 +265,7 @@ describe('a dialect', () => {
 });
 
 describe('a table in a dialect', () => {
-  const schema = defineSchema({
+  const schema = parseSchema({
     name: 'accounts',
     version: 1,
     absence: 'vote',

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
@@ -10,7 +10,7 @@ import type { ReadTable } from '../../../src/sources/table/table-loader.js';
 
 const FOLDER = join(import.meta.dirname, '../../../examples/exports');
 const json = (name: string): unknown => JSON.parse(readFileSync(join(FOLDER, name), 'utf8'));
-const schema = defineSchema(json('schema.json'));
+const schema = parseSchema(json('schema.json'));
 const exports = readdirSync(FOLDER)
   .filter((name) => name.endsWith('.csv'))
   .map((name) => name.slice(0, -'.csv'.length));

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { SipHasher, sipHash128 } from '../../../src/crypto/hashes/siphash.js';
 import { writeKey, writeRecord } from '../../../src/data/records/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { PlainRowEncoder } from '../../../src/sources/table/plain-row-encoder.js';
@@ -77,7 +77,7 @@ it.each([
   let taken = 0;
   for (const optional of [false, true]) {
     const fields = { cell: { ...kind, optional }, id: { type: 'integer' }, part: { type: 'string' } };
-    const schema = defineSchema({ name: 'cells', version: 1, absence: 'vote', key: ['part', 'id'], fields });
+    const schema = parseSchema({ name: 'cells', version: 1, absence: 'vote', key: ['part', 'id'], fields });
     for (const dialect of DIALECTS) {
       const plain = new PlainRowEncoder(schema, [0, 1, 2], dialect);
       for (const cells of TEXTS.map((text) => [text, '5', 'p'])) {

@@ -54,11 +54,11 @@ async function flights({ data, sim }: Build, { folder }: { readonly folder: stri
     fields: { flight: { type: 'string' }, ...claims },
   });
   const text = gunzipSync(readFileSync(join(folder, '20111201-claims.tsv.gz'))).toString();
-  const sources = new Map<string, Map<string, Record<string, unknown>>>();
+  const sources = new Map<string, Map<string, { flight: string }>>();
   for (const line of text.split('\n')) {
     const [source, flight, ...cells] = line.split('\t').map((cell) => cell.trim());
     if (!source || !flight) continue;
-    const rows = sources.get(source) ?? new Map<string, Record<string, unknown>>();
+    const rows = sources.get(source) ?? new Map<string, { flight: string }>();
     sources.set(source, rows);
     if (!rows.has(flight))
       rows.set(flight, { flight, ...Object.fromEntries(CLAIMS.map((name, i) => [name, cells[i] || null])) });

@@ -1,6 +1,6 @@
 // Converts the flights dataset of Li, Dong, Lyons, Meng and Srivastava, "Truth Finding on the Deep Web",
 // PVLDB 2013, to records.
-import { defineSchema, type Schema, type Value } from '../../../src/data/index.js';
+import { parseSchema, type Schema, type Value } from '../../../src/data/index.js';
 
 const time = { type: 'integer', optional: true, empty: 'abstain', tolerance: '10' };
 const gate = { type: 'string', optional: true, empty: 'abstain' };
@@ -8,7 +8,7 @@ const gate = { type: 'string', optional: true, empty: 'abstain' };
 /**
  * The schema of flights. Times are minutes of the local day, with a tolerance of ten minutes as in the paper.
  */
-export const FLIGHTS: Schema = defineSchema({
+export const FLIGHTS: Schema = parseSchema({
   name: 'flights',
   version: 1,
   absence: 'abstain',

@@ -102,32 +102,3 @@ function firstRows(text: string, delimiter: string, dialect: Dialect): CsvRow[] 
   }
   return rows;
 }
-
-/**
- * Suggests which header was meant for a field. Returns the name in `unknown` that is most similar to one of
- * the field's `columns`, or null if none matches in at least half of its characters.
- */
-export function nearestColumn(unknown: readonly string[], columns: readonly string[]): string | null {
-  let nearest: { name: string; share: number } | null = null;
-  for (const name of unknown)
-    for (const column of columns) {
-      const a = columnKey(name).slice(0, 64);
-      const b = columnKey(column).slice(0, 64);
-      if (a === '') continue;
-      const share = editDistance(a, b) / Math.max(a.length, b.length);
-      if (share <= 0.5 && share < (nearest?.share ?? 1)) nearest = { name, share };
-    }
-  return nearest?.name ?? null;
-}
-
-/** Returns the Levenshtein distance between two texts. */
-function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++)
-      next.push(Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)));
-    row = next;
-  }
-  return row[b.length]!;
-}

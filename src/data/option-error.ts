@@ -1,4 +1,6 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import type { Schema } from './schema/schema.js';
+import { didYouMean } from './schema/spelling.js';
 
 /** The error for an option that was refused. */
 export type OptionError = {
@@ -19,9 +21,29 @@ export function expectKnownOptions<O extends object>(
   options: O,
   known: Readonly<Record<keyof O, true>>,
 ): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    optionError('options', 'is not an object');
+  const names = Object.keys(known);
   for (const name of Object.keys(options))
-    if (!Object.hasOwn(known, name))
-      optionError(name, `is not an option; the options are ${Object.keys(known).join(', ')}`);
+    if (!names.includes(name))
+      optionError(
+        name,
+        `is not an option${didYouMean(name, names) || `; the options are ${names.join(', ')}`}`,
+      );
+}
+
+/** Returns `schema` if it is one. A definition looks much like a schema, so it is easily passed in its place. */
+export function expectSchema<S extends Schema>(schema: S): S {
+  if (!Array.isArray(schema?.keyIndexes))
+    optionError('schema', 'is not a schema; defineSchema or parseSchema creates one');
+  return schema;
+}
+
+/** Returns the option `signal` if it is undefined or an `AbortSignal`. */
+export function signalOption(signal: AbortSignal | undefined): AbortSignal | undefined {
+  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function')
+    optionError('signal', 'is not an AbortSignal');
+  return signal;
 }
 
 /** Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise. */

@@ -1,0 +1,203 @@
+/**
+ * The result of an epoch as programs receive it: rows, breaks and explanations by field name. `reconcile`, the
+ * simulator and an embedded bank all build it with {@link reconciledTable}.
+ */
+
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Entry } from '../records/dataset.js';
+import {
+  compareKeys,
+  type PartialRow,
+  type Row,
+  type RowKey,
+  toFieldValue,
+  toKey,
+  toRow,
+  toRows,
+  withJsonForm,
+} from '../schema/row.js';
+import type { Schema } from '../schema/schema.js';
+import type { Value } from '../schema/value.js';
+import type { Outcome, Break as OutcomeBreak } from './outcome.js';
+
+/** A group of banks that hold the same value or the same record in a break. */
+export interface Side<T> {
+  /** The names of the banks. */
+  readonly banks: readonly string[];
+  /**
+   * The relation of what they hold to the result.
+   * - `agreed`: the agreed value or record, or the agreed absence of the key.
+   * - `near`: a number within the field's tolerance of the agreed value.
+   * - `other`: a different value or record.
+   * - `empty`: an empty field that the schema treats as an abstention.
+   * - `hidden`: a record that was not disclosed.
+   * - `none`: no record with this key.
+   */
+  readonly holds: 'agreed' | 'near' | 'other' | 'empty' | 'hidden' | 'none';
+  /** The value or record that they hold. It is omitted if they hold none, or did not have to disclose it. */
+  readonly value?: T;
+}
+
+/** A break about the field `Name` or, if `Name` is null, about a whole record. */
+export interface BreakAbout<Key, Name, Held, Agreed = Held> {
+  /** The key fields, or null if the banks that hold the key did not have to disclose it. */
+  readonly key: Key | null;
+  /** The id of the key in this epoch, in hex. Breaks about the same key have the same id. */
+  readonly id: string;
+  /** The name of the field, or null if the break is about the whole record or its existence. */
+  readonly field: Name;
+  /**
+   * `divergent` if some bank differs from what was agreed, `unresolved` if nothing was agreed, or `unvouched`
+   * if at most f banks hold the key, which then stays out of the result.
+   */
+  readonly state: 'divergent' | 'unresolved' | 'unvouched';
+  /** An explanation for people. Its wording may change. */
+  readonly reason: string;
+  /** The agreed value or record. It is omitted if there is none. */
+  readonly agreed?: Agreed;
+  /** The names of the banks that are known to differ from what was agreed. */
+  readonly dissenters: readonly string[];
+  /** All banks whose data is in the result, grouped by what they hold. */
+  readonly sides: readonly Side<Held>[];
+}
+
+/**
+ * A difference between banks about one field or one whole record. Testing `field` narrows the type of `agreed`
+ * and of each side's `value`: they are values of that field, or rows if `field` is null.
+ *
+ * Values have the forms of a {@link Row}, in JSON too. The values of sensitive fields are not hidden.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export type Break<S extends Schema = Schema> =
+  | BreakAbout<RowKey<S>, null, Row<S>, PartialRow<S>>
+  | { [Name in keyof Row<S> & string]: BreakAbout<RowKey<S>, Name, Row<S>[Name]> }[keyof Row<S> & string];
+
+/** The rule and the banks behind one value of a row on which banks differed. */
+export interface ValueExplanation<S extends Schema = Schema> {
+  /** The key fields of the row. */
+  readonly key: RowKey<S>;
+  /** The name of the field. It is never a key field. */
+  readonly field: keyof Row<S> & string;
+  /** The agreed value. */
+  readonly value: Row<S>[keyof Row<S>];
+  /** The rule that decided: `settled` if enough banks hold the same record, or else the name of the field's rule. */
+  readonly rule: string;
+  /** The names of the banks that support the value. */
+  readonly supporters: readonly string[];
+  /** The names of the banks that claim another value. */
+  readonly dissenters: readonly string[];
+}
+
+/**
+ * The table that the banks agreed on, and their differences from it. All lists are in the order of their keys,
+ * and `JSON.stringify` accepts the whole and each part.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export interface ReconciledTable<S extends Schema = Schema> {
+  /** The rows of which every field was agreed. A key that is missing here may still be in `breaks`. */
+  readonly rows: Row<S>[];
+  /** The rows that were agreed to exist, but lack some fields. Each missing field is an `unresolved` break. */
+  readonly partialRows: PartialRow<S>[];
+  /** The differences between the banks. Those whose key is unknown come last. */
+  readonly breaks: Break<S>[];
+  /** The explanation of each agreed value in the rows on which banks differed. */
+  readonly explanations: ValueExplanation<S>[];
+}
+
+type Values = readonly (Value | undefined)[];
+
+/** Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not contain. */
+export function reconciledTable<S extends Schema>(
+  schema: S,
+  outcome: Pick<Outcome, 'rows' | 'breaks' | 'explanations'>,
+): ReconciledTable<S> {
+  const complete: Values[] = [];
+  const partial: Values[] = [];
+  for (const { values } of outcome.rows) (values.includes(undefined) ? partial : complete).push(values);
+  const hasDifferences = outcome.breaks.length + outcome.explanations.length > 0;
+  const agreed = new Map(hasDifferences ? outcome.rows.map((row) => [toHex(row.keyDigest), row.values]) : []);
+  const table: ReconciledTable = {
+    rows: toRows(schema, complete),
+    partialRows: toRows(schema, partial),
+    breaks: outcome.breaks
+      .toSorted((a, b) => compareEntries(schema, a.entry, b.entry))
+      .map((each) => toBreak(schema, each, agreed)),
+    explanations: toExplanations(schema, outcome.explanations, agreed),
+  };
+  return table as unknown as ReconciledTable<S>;
+}
+
+function compareEntries(schema: Schema, a: Entry | null, b: Entry | null): number {
+  return a && b ? compareKeys(schema, a.values, b.values) : Number(!a) - Number(!b);
+}
+
+function toBreak(schema: Schema, source: OutcomeBreak, agreedRows: ReadonlyMap<string, Values>): Break {
+  const { id, entry, state, reason, dissenters } = source;
+  const f = schema.fields.findIndex(({ name }) => name === source.field);
+  const field = schema.fields[f];
+  const key = entry && toKey(schema, entry.values);
+  const common = { key, id: toHex(id), field: source.field, state, reason };
+  if (field)
+    return withJsonForm({
+      ...common,
+      field: field.name,
+      ...(source.agreed !== undefined && { agreed: toFieldValue(field, source.agreed) }),
+      dissenters,
+      sides: sidesByValue(source, f).map(({ value, ...side }) =>
+        withJsonForm({ ...side, ...(value !== undefined && { value: toFieldValue(field, value) }) }),
+      ),
+    });
+  const agreed = entry && agreedRows.get(toHex(entry.keyDigest));
+  return {
+    ...common,
+    field: null,
+    ...(agreed && { agreed: toRow(schema, agreed) }),
+    dissenters,
+    sides: source.sides.map(({ banks, holds, entry: held }) => ({
+      banks,
+      holds,
+      ...(held && { value: toRow(schema, held.values) }),
+    })),
+  };
+}
+
+/** Merges the sides whose records have the same value in field `f`. Undisclosed records may differ, so they stay apart. */
+function sidesByValue({ sides, holders }: OutcomeBreak, f: number): Side<Value>[] {
+  const merged: { banks: string[]; holds: Side<Value>['holds']; value?: Value }[] = [];
+  for (const { banks, holds, entry } of sides) {
+    const value = entry?.values[f];
+    const same = value !== undefined && merged.find((side) => side.value === value);
+    if (same) same.banks = [...same.banks, ...banks].sort((a, b) => holders.indexOf(a) - holders.indexOf(b));
+    else merged.push({ banks: [...banks], holds, ...(value !== undefined && { value }) });
+  }
+  return merged;
+}
+
+function toExplanations(
+  schema: Schema,
+  explanations: Outcome['explanations'],
+  agreedRows: ReadonlyMap<string, Values>,
+): ValueExplanation[] {
+  const fields = new Map(schema.fields.map((field) => [field.name, field]));
+  return explanations
+    .filter(({ field }) => !schema.key.includes(field))
+    .flatMap((each) => {
+      const values = agreedRows.get(toHex(each.keyDigest));
+      return values ? [{ each, values }] : [];
+    })
+    .sort((a, b) => compareKeys(schema, a.values, b.values))
+    .map(({ each: { field, value, rule, supporters, dissenters }, values }) =>
+      withJsonForm({
+        key: toKey(schema, values),
+        field,
+        value: toFieldValue(fields.get(field)!, value),
+        rule,
+        supporters,
+        dissenters,
+      }),
+    );
+}

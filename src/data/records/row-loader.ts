@@ -1,0 +1,116 @@
+/** Adds rows, which are objects by field name, to a dataset under construction. */
+
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { optionError } from '../option-error.js';
+import {
+  type IgnoredProperties,
+  isRowObject,
+  readField,
+  typeName,
+  unknownPropertyReason,
+} from '../schema/row.js';
+import type { Schema } from '../schema/schema.js';
+import { quoteText, type Value } from '../schema/value.js';
+
+/** The options of `Dataset.fromObjects`. */
+export interface RowOptions<Ignored extends IgnoredProperties = IgnoredProperties> {
+  /**
+   * The properties to skip although they are not fields. Prefer a list of names: `true` skips all unknown
+   * properties, so that a misspelt optional field is read as null.
+   */
+  readonly ignore?: Ignored;
+}
+
+/** The options of `Dataset.fromAsync`. */
+export interface AsyncRowOptions<Ignored extends IgnoredProperties = IgnoredProperties>
+  extends RowOptions<Ignored> {
+  /** Stops the reading, even while the source is stalled. The promise then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Wraps `add` so that it counts its calls from 0, and reports an invalid value with the number of its row. */
+export function numberingRows<R>(add: (row: R) => void): (row: R) => void {
+  let number = 0;
+  return (row) => {
+    try {
+      add(row);
+    } catch (error) {
+      if (!isConcordatError(error) || error.code === 'DATASET_DUPLICATE_KEY') throw error;
+      const detail = { code: 'DATASET_ROW_INVALID', row: number, reason: error.message } as const;
+      throw new ConcordatError(detail, `row ${number}: ${error.message}`, { cause: error });
+    }
+    number++;
+  };
+}
+
+/**
+ * Returns a function that checks a row and passes its values, in schema order, to `add`.
+ * @throws `OPTION_INVALID` if `ignore` is malformed
+ */
+export function rowLoader(
+  schema: Schema,
+  ignore: IgnoredProperties | undefined = [],
+  add: (values: readonly Value[]) => void,
+): (row: unknown) => void {
+  if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
+  const { fields } = schema;
+  const known = ignore === true ? null : new Set([...fields.map(({ name }) => name), ...ignore]);
+  return numberingRows((row) => {
+    if (!isRowObject(row)) return shapeError(`is of type ${typeName(row)}, not an object of fields`);
+    if (known)
+      for (const name of Object.keys(row))
+        if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
+    add(fields.map((field) => readField(field, row)));
+  });
+}
+
+function shapeError(reason: string): never {
+  throw new ConcordatError({ code: 'ROW_MALFORMED', reason }, reason);
+}
+
+/** The number of rows after which the event loop gets a turn: some tens of milliseconds of work. */
+const ROWS_PER_TURN = 8192;
+
+/**
+ * Passes every row of a source to `load`. If `load` throws or the signal aborts, it closes the source, so that a
+ * database cursor is released.
+ */
+export async function loadAsync(
+  rows: AsyncIterable<unknown> | Iterable<unknown>,
+  load: (row: unknown) => void,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  signal?.throwIfAborted();
+  const iterator = Symbol.asyncIterator in rows ? rows[Symbol.asyncIterator]() : rows[Symbol.iterator]();
+  const readAll = async (): Promise<void> => {
+    for (let count = 1; !signal?.aborted; count++) {
+      const { done, value } = await iterator.next();
+      if (done || signal?.aborted) return;
+      load(value);
+      // A source that never waits for IO would otherwise keep timers, and so the signal, from ever firing.
+      if (count % ROWS_PER_TURN === 0) await nextTurn();
+    }
+  };
+  let onAbort = (): void => {};
+  const aborted = new Promise<void>((resolve) => {
+    onAbort = resolve;
+  });
+  signal?.addEventListener('abort', onAbort);
+  const close = async () => iterator.return?.();
+  try {
+    await Promise.race([readAll(), aborted]);
+    signal?.throwIfAborted();
+  } catch (error) {
+    // As in `for await`, the first error is the one reported. A stalled source may never finish closing.
+    await Promise.race([close().catch(() => {}), aborted]);
+    throw error;
+  } finally {
+    signal?.removeEventListener('abort', onAbort);
+  }
+}
+
+/** Resolves after the event loop has run its due timers and IO callbacks. Only a host of the core may call it. */
+export function nextTurn(): Promise<void> {
+  // biome-ignore lint/style/noRestrictedGlobals: this yields to the event loop, and no result depends on the time.
+  return new Promise((resolve) => setTimeout(resolve, 0));
+}

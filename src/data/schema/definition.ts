@@ -1,0 +1,132 @@
+/**
+ * The types with which the compiler checks a schema literal and infers its rows. Nothing here exists at run
+ * time: `schema-json.ts` performs the same checks, and those that types cannot express, on every definition.
+ */
+
+import type { NormaliseStep, ResolveRule } from './field.js';
+
+/** The settings that a field of any type may have in a schema definition. */
+export interface FieldSettings {
+  /** The column headers that match the field in a file. The default is the field's name. */
+  readonly columns?: readonly string[];
+  /** Whether the value may be null. The default is false. */
+  readonly optional?: boolean;
+  /** Whether a null is a claim that there is no value (`value`, the default) or no claim at all (`abstain`). */
+  readonly empty?: 'value' | 'abstain';
+  /** Whether reports and error messages hide the values. Rows and breaks that a program receives have them. */
+  readonly sensitive?: boolean;
+  /** The steps that are applied to a text before it is parsed. */
+  readonly normalise?: readonly (
+    | Exclude<NormaliseStep, { readonly map: unknown }>
+    | { readonly map: Readonly<Record<string, string>> }
+  )[];
+  /** The rule that decides the field if banks dispute it. The default is `majority`. */
+  readonly resolve?: ResolveRule;
+  /** The largest difference that is no break, as text: in the field's unit, in days, or in milliseconds. */
+  readonly tolerance?: string;
+  /** The smallest valid integer or decimal, as text. */
+  readonly min?: string;
+  /** The largest valid integer or decimal, as text. */
+  readonly max?: string;
+}
+
+/** One field of a schema definition: its type, the settings of that type, and the common settings. */
+export type FieldDefinition = FieldSettings &
+  (
+    | { readonly type: 'integer' }
+    | { readonly type: 'decimal'; readonly scale: number }
+    | { readonly type: 'string'; readonly maxLength?: number }
+    | { readonly type: 'date'; readonly formats?: readonly string[]; readonly pivot?: number }
+    | { readonly type: 'timestamp' }
+    | { readonly type: 'boolean' }
+    | { readonly type: 'enum'; readonly values: readonly string[] }
+  );
+
+/** The argument of `defineSchema`. It has the same members as a `schema.json` file. */
+export interface SchemaDefinition<Name extends string, Fields, Key extends string> {
+  /** The name of the schema, 1 to 64 bytes. */
+  readonly name: Name;
+  /** The version of the schema, from 1. */
+  readonly version: number;
+  /** Whether a bank that lacks a record votes for its absence (`vote`) or says nothing about it (`abstain`). */
+  readonly absence: 'vote' | 'abstain';
+  /** The names of the fields that identify a record. */
+  readonly key: readonly Key[];
+  /** The fields by name, in the order of the reconciled table. */
+  readonly fields: Fields & NoInfer<{ [N in keyof Fields]: OnlyKnownSettings<Fields[N]> }>;
+  /** The date field by which records are selected as of a given day. */
+  readonly asOf?: NoInfer<keyof Fields & string>;
+  /** The key range that the schema is restricted to. The function `partition` fills it in. */
+  readonly partition?: {
+    readonly index: number;
+    readonly count: number;
+    readonly bounds?: readonly string[];
+  };
+  /** The reason codes of the break ledger, and the number of banks that must sign an override (at least f + 1). */
+  readonly breaks?: { readonly reasons?: readonly string[]; readonly overrideBanks?: number };
+}
+
+/**
+ * A type that makes the compiler refuse an argument, and quote `Message` as the property that is missing. If
+ * there is no message, it accepts everything.
+ */
+export type Refuse<Message extends string> = [Message] extends [never] ? unknown : Record<Message, never>;
+
+/** Refuses unknown settings. The compiler does not check an inferred object for excess properties by itself. */
+export type OnlyKnownSettings<F> = F extends { readonly type: infer Type extends string }
+  ? Refuse<`${Exclude<keyof F & string, keyof Extract<FieldDefinition, { readonly type: Type }>>} is not a setting of type ${Type}`>
+  : unknown;
+
+interface ValueTypes {
+  integer: bigint;
+  decimal: string;
+  string: string;
+  date: string;
+  timestamp: Date;
+  boolean: boolean;
+}
+
+interface InputTypes extends Omit<ValueTypes, 'integer' | 'timestamp'> {
+  integer: bigint | number | string;
+  timestamp: Date | string;
+}
+
+type Present<F, Types> = F extends { readonly values: readonly (infer Value)[] }
+  ? Value
+  : F extends { readonly type: infer Type extends keyof Types }
+    ? Types[Type]
+    : never;
+
+type NullOf<F> = 'optional' extends keyof F ? (true extends F['optional'] ? null : never) : never;
+
+// `F extends unknown` makes editors show the resulting union instead of the alias.
+type ValueOf<F> = F extends unknown ? Present<F, ValueTypes> | NullOf<F> : never;
+
+/** Normalisation steps can turn any text into a value, so a field that has some accepts every string. */
+type InputOf<F> = F extends { readonly normalise: unknown }
+  ? Present<F, InputTypes> | NullOf<F> | string
+  : Present<F, InputTypes> | NullOf<F>;
+
+type OptionalNames<Fields> = {
+  [N in keyof Fields]: null extends NullOf<Fields[N]> ? N : never;
+}[keyof Fields];
+
+type FunctionOf<F> = F extends { readonly resolve: { readonly function: infer Name extends string } }
+  ? Name
+  : never;
+
+/** Merges an intersection into one object type, so that editors show its members. */
+export type Flatten<T> = { [K in keyof T]: T[K] } & {};
+
+/** The types that `defineSchema` infers from a definition. */
+export type InferredTypes<Name extends string, Fields, Key extends string> = Flatten<{
+  name: Name;
+  key: Key;
+  row: { -readonly [N in keyof Fields]: ValueOf<Fields[N]> };
+  input: Flatten<
+    { -readonly [N in Exclude<keyof Fields, OptionalNames<Fields>>]: InputOf<Fields[N]> } & {
+      -readonly [N in OptionalNames<Fields>]?: InputOf<Fields[N]>;
+    }
+  >;
+  functions: { -readonly [N in keyof Fields as FunctionOf<Fields[N]>]: ValueOf<Fields[N]> };
+}>;

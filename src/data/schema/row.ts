@@ -1,0 +1,221 @@
+/**
+ * Rows: records as objects by field name, the form in which programs give and receive them. This file converts
+ * between rows and the positional `Value`s of the core. No conversion rounds, or guesses a unit or a time zone.
+ */
+
+import { compareValues } from '../resolve/claims.js';
+import type { Flatten, Refuse } from './definition.js';
+import type { Field } from './field.js';
+import type { Schema } from './schema.js';
+import { didYouMean } from './spelling.js';
+import { formatValue, readValue, type Value, valueError } from './value.js';
+
+/** The value of any field of a row. */
+export type FieldValue = bigint | string | boolean | Date | null;
+
+/** The types that the compiler knows about a schema. These are the ones of a schema that was read at run time. */
+export interface SchemaTypes {
+  /** The name of the schema. */
+  readonly name: string;
+  /** The names of the key fields. */
+  readonly key: string;
+  /** A row as the library returns it. */
+  readonly row: Record<string, FieldValue>;
+  /** A row as the library accepts it. */
+  readonly input: object;
+  /** The type of the values that each custom rule decides, by the rule's name. */
+  readonly functions: Record<string, FieldValue>;
+}
+
+/** The types that belong to a schema. */
+export type TypesOf<S extends Schema> = NonNullable<S['~types']>;
+
+/**
+ * A record of a schema as a plain object, with one property for each field.
+ *
+ * | field type | in a row | in JSON |
+ * |---|---|---|
+ * | `integer` | `bigint` | `"42"` |
+ * | `decimal` | `string` with all digits of the scale | `"12.50"` |
+ * | `date` | `string` | `"2024-12-31"` |
+ * | `timestamp` | `Date` | `"2024-12-31T08:30:00.000Z"` |
+ * | `string`, `enum` | `string`, or the union of the enum's values | the same |
+ * | `boolean` | `boolean` | the same |
+ *
+ * An optional field without a value is null. `JSON.stringify` accepts every row that the library returns, and
+ * `Dataset.fromObjects` reads that JSON back. A copy such as `{ ...row }` loses the hidden `toJSON` method,
+ * without which `JSON.stringify` refuses a bigint.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export type Row<S extends Schema = Schema> = TypesOf<S>['row'];
+
+/**
+ * A record of a schema as the library accepts it: a {@link Row}, or any other form that is exact.
+ *
+ * An integer may also be a safe integer or a text, and a timestamp an ISO 8601 text with a zone and at most
+ * millisecond precision. Texts are normalised and parsed like the cells of a file, so an empty one is null. An
+ * optional field may be left out.
+ *
+ * These are refused: a number or bigint for a decimal, date or timestamp (its unit would be a guess), a `Date`
+ * for a date (its day depends on the time zone), and `undefined` (usually a misspelt property of the source).
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export type RowInput<S extends Schema = Schema> = TypesOf<S>['input'];
+
+/** The key fields of a row. */
+export type RowKey<S extends Schema = Schema> = Flatten<Pick<Row<S>, TypesOf<S>['key']>>;
+
+/** A row that has its key, but lacks the fields that stayed unresolved. */
+export type PartialRow<S extends Schema = Schema> = Flatten<RowKey<S> & Partial<Row<S>>>;
+
+/** The properties to skip although they are not fields: their names, or true for all. */
+export type IgnoredProperties = readonly string[] | true;
+
+/** The names of the properties of `R` that are neither fields of the schema nor methods. */
+type UnknownNames<R, S extends Schema> = 0 extends 1 & R
+  ? never
+  : R extends unknown
+    ? Exclude<
+        { [K in keyof R]-?: R[K] extends (...args: never) => unknown ? never : K }[keyof R] & string,
+        keyof Row<S>
+      >
+    : never;
+
+/** Refuses rows of type `R` if they have unknown properties. Unlike the check for excess properties, it covers variables. */
+export type OnlyFields<
+  R,
+  S extends Schema,
+  Ignored extends IgnoredProperties = [],
+> = Ignored extends readonly (infer Name)[]
+  ? Refuse<`${Exclude<UnknownNames<R, S>, Name>} is not a field of the schema`>
+  : unknown;
+
+/** Converts a value of the core to its form in a row. */
+export function toFieldValue(field: Field, value: Value): FieldValue {
+  if (typeof value !== 'bigint' || field.type === 'integer') return value;
+  // biome-ignore lint/style/noRestrictedGlobals: this converts a given instant, and does not read the clock.
+  return field.type === 'timestamp' ? new Date(Number(value)) : formatValue(field, value);
+}
+
+function bigintsAsText(this: object): object {
+  return Object.fromEntries(
+    Object.entries(this).map(([name, value]) => [name, typeof value === 'bigint' ? String(value) : value]),
+  );
+}
+
+const TO_JSON: PropertyDescriptor = { value: bigintsAsText, configurable: true, writable: true };
+
+/**
+ * Lets `JSON.stringify` write an object's bigints as text. The method is an own property that is not
+ * enumerable, so the object still prints as, and compares equal to, an object literal.
+ */
+export function withJsonForm<T extends object>(object: T): T {
+  return Object.hasOwn(object, 'toJSON') ? object : Object.defineProperty(object, 'toJSON', TO_JSON);
+}
+
+/** Converts values in schema order to a row. Undecided fields are left out. */
+export function toRow(schema: Schema, values: readonly (Value | undefined)[]): Row {
+  const row: Row = {};
+  for (let f = 0; f < values.length; f++) {
+    const field = schema.fields[f]!;
+    const value = values[f];
+    if (value !== undefined) row[field.name] = toFieldValue(field, value);
+  }
+  return withJsonForm(row);
+}
+
+/** Converts the key fields of values in schema order to an object. */
+export function toKey(schema: Schema, values: readonly (Value | undefined)[]): Row {
+  return toRow(
+    schema,
+    values.map((value, f) => (schema.keyIndexes.includes(f) ? value : undefined)),
+  );
+}
+
+/** Orders two records by their key fields. */
+export function compareKeys(
+  { keyIndexes }: Schema,
+  a: readonly (Value | undefined)[],
+  b: readonly (Value | undefined)[],
+): number {
+  for (const f of keyIndexes) {
+    const order = compareValues(a[f]!, b[f]!);
+    if (order !== 0) return order;
+  }
+  return 0;
+}
+
+/** Converts records, each given as values in schema order, to rows in the order of their keys. */
+export function toRows(schema: Schema, records: readonly (readonly (Value | undefined)[])[]): Row[] {
+  return records.toSorted((a, b) => compareKeys(schema, a, b)).map((values) => toRow(schema, values));
+}
+
+/** The forms that each type of field accepts, for error messages. */
+const ACCEPTED: Readonly<Record<Field['type'], string>> = {
+  integer: 'a bigint, a safe integer or text',
+  decimal: 'text such as "12.50", which is exact and has no doubtful unit',
+  date: 'text such as "2024-12-31", which does not depend on a time zone',
+  timestamp: 'a Date, or ISO 8601 text with a zone',
+  boolean: 'true or false',
+  string: 'text',
+  enum: 'text',
+};
+
+/** Returns the name of a value's type or built-in class. It also recognises objects of another realm. */
+export function typeName(value: unknown): string {
+  if (value === null) return 'null';
+  return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
+}
+
+/**
+ * Converts a property of a row to a value of the core. The caller must still check its bounds with `checkValue`.
+ * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
+ */
+export function fromFieldValue(field: Field, property: unknown): Value {
+  if (typeof property === 'string') return readValue(field, property);
+  if (property === null) return null;
+  const { type, name } = field;
+  if (type === 'integer' && typeof property === 'bigint') return property;
+  if (type === 'integer' && typeof property === 'number') {
+    if (Number.isSafeInteger(property)) return BigInt(property);
+    return Number.isInteger(property)
+      ? valueError(name, 'is a number beyond 2^53, which is not exact: give a bigint or text')
+      : valueError(name, 'is not a whole number');
+  }
+  if (type === 'boolean' && typeof property === 'boolean') return property;
+  if (type === 'timestamp' && typeName(property) === 'Date') {
+    const time = (property as Date).getTime();
+    return Number.isNaN(time) ? valueError(name, 'is an invalid Date') : BigInt(time);
+  }
+  if (property === undefined && field.optional)
+    return valueError(name, 'is undefined: give null if it has no value');
+  return valueError(name, `is of type ${typeName(property)}: give ${ACCEPTED[type]}`);
+}
+
+/**
+ * Reads one field of a row. Inherited properties count, because the getters of a class are inherited, except
+ * for those that every object has, such as `constructor`.
+ * @throws `ValueError`
+ */
+export function readField(field: Field, row: object): Value {
+  const { name } = field;
+  const isPresent = Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
+  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name]);
+  return field.optional ? null : valueError(name, 'is missing');
+}
+
+/** Returns whether a value can be a row. Lists, maps and promises cannot: their contents are not properties. */
+export function isRowObject(row: unknown): row is object {
+  if (typeof row !== 'object' || row === null) return false;
+  return !(Array.isArray(row) || row instanceof Map || row instanceof Promise);
+}
+
+/** Returns the reason for refusing a property that is not a field, phrased to follow the property's name. */
+export function unknownPropertyReason({ fields }: Schema, property: string): string {
+  const names = fields.map(({ name }) => name);
+  return `is not a field of the schema${didYouMean(property, names)}`;
+}

@@ -1,0 +1,30 @@
+/** Implements Standard Schema v1 (https://standardschema.dev), so that other libraries can validate rows. */
+
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { refusalOf } from '../../crypto/encoding/error.js';
+import { writeRecord } from '../records/record.js';
+import { isRowObject, type Row, readField, toRow, typeName, unknownPropertyReason } from './row.js';
+import type { Schema } from './schema.js';
+import { checkValue, type Value } from './value.js';
+
+/** Accepts the same rows as `Dataset.fromObjects`, but reports every problem of a row instead of the first. */
+export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Result<Row> {
+  if (!isRowObject(row)) return { issues: [{ message: `a row is an object, not of type ${typeName(row)}` }] };
+  const issues: StandardSchemaV1.Issue[] = [];
+  for (const name of Object.keys(row))
+    if (!schema.fields.some((field) => field.name === name))
+      issues.push({ message: `"${name}" ${unknownPropertyReason(schema, name)}`, path: [name] });
+  const values: Value[] = [];
+  for (const field of schema.fields) {
+    const refusal = refusalOf(() => {
+      const value = readField(field, row);
+      checkValue(field, value);
+      values.push(value);
+    });
+    if (refusal) issues.push({ message: refusal.message, path: [field.name] });
+  }
+  if (issues.length > 0) return { issues };
+  // The record as a whole can still be too long, or belong to another partition.
+  const refusal = refusalOf(() => writeRecord(schema, values));
+  return refusal ? { issues: [{ message: refusal.message }] } : { value: toRow(schema, values) };
+}
