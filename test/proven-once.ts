@@ -1,5 +1,5 @@
 import { expect, vi } from 'vitest';
-import { ProvenKey } from '../src/crypto/bls/bls.js';
+import { ProvenKey, proveEach } from '../src/crypto/bls/bls.js';
 import type * as core from '../src/crypto/bls/core.js';
 import type * as keys from '../src/crypto/keys/keys.js';
 
@@ -7,17 +7,18 @@ import type * as keys from '../src/crypto/keys/keys.js';
 // derives keys and proves their possession, and every command that reads a manifest checks those proofs, all
 // in slow JavaScript. Failures are not memoised, and the tests of the cryptography bypass the cache.
 
+const isCryptoTest = () => /test[\\/]crypto[\\/]/.test(expect.getState().testPath ?? '');
+
 function once<A extends (Uint8Array | string | undefined)[], T>(
   make: (...args: A) => T,
   copy = (made: T) => made,
 ) {
   const known = new Map<string, T>();
   return function remembered(...args: A): T {
-    const isCrypto = /test[\\/]crypto[\\/]/.test(expect.getState().testPath ?? '');
     const isPlain = args.every(
       (each) => each instanceof Uint8Array || typeof each === 'string' || each === undefined,
     );
-    if (isCrypto || !isPlain) return make(...args);
+    if (isCryptoTest() || !isPlain) return make(...args);
     const name = JSON.stringify(args.map((each) => (each instanceof Uint8Array ? [...each] : each)));
     if (!known.has(name)) known.set(name, make(...args));
     return copy(known.get(name)!);
@@ -41,5 +42,8 @@ vi.mock('../src/crypto/keys/keys.js', async (original) => {
 // This module runs again before each test file, and must wrap the functions only once.
 if (ProvenKey.prove.name !== 'remembered') {
   ProvenKey.prove = once(ProvenKey.prove);
+  const { proveAll } = ProvenKey;
+  ProvenKey.proveAll = (batch, weightedSum) =>
+    isCryptoTest() ? proveAll(batch, weightedSum) : proveEach(batch, ProvenKey.prove);
   ProvenKey.ofSecret = once(ProvenKey.ofSecret);
 }

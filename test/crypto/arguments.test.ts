@@ -162,6 +162,7 @@ const ROWS: Readonly<Record<string, Row>> = {
           sign: [secret, bytes(3)],
           provePossession: [secret],
           proveKey: [key, possession],
+          proveKeys: [[{ publicKey: key, possession }]],
           verify: [proven, bytes(3), signature],
           aggregate: [[signature, signature]],
           fastAggregateVerify: [[proven], bytes(3), signature],
@@ -380,6 +381,7 @@ const ROWS: Readonly<Record<string, Row>> = {
 
 /** What is exported and has no row, with the reason. */
 const WITHOUT: Readonly<Record<string, string>> = {
+  'bls.ProvenKey.proveAll': 'it is internal, and the rows of proveKeys call it',
   ConcordatError: 'carries what it is given',
   'bls.blstBls': 'wraps a module, and looks into it only when it is used',
   'encoding.Writer': 'is made of nothing',

@@ -51,6 +51,7 @@ vi.mock('../../src/crypto/bls/load.js', async (original) => {
       provePossession: (secret) => bls.provePossession(secret),
       proveKey: (key, possession) =>
         remember(known, `${hex(key)} ${hex(possession)}`, () => bls.proveKey(key, possession)),
+      proveKeys: (batch) => bls.proveKeys(batch),
       verify: (key, message, signature) => bls.verify(key, message, signature),
       aggregate: (signatures) => bls.aggregate(signatures),
       fastAggregateVerify: (...all) => bls.fastAggregateVerify(...all),

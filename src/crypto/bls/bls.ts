@@ -1,7 +1,12 @@
-import { ConcordatError } from '../encoding/error.js';
+import { expectList, expectObject } from '../encoding/argument.js';
+import { ConcordatError, isConcordatError } from '../encoding/error.js';
 import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './core.js';
+import { type KeyWithProof, provenInBatch, type WeightedSum } from './possession.js';
 
 export type { BlsError } from './core.js';
+
+/** The maximum number of keys in a batch. It bounds the memory, because the pairing precomputes a table for each key. */
+const MAX_KEYS = 1024;
 
 /** The constructor's token. It is private to this module, so no other can construct a {@link ProvenKey}. */
 const proven = Symbol('proven');
@@ -42,6 +47,19 @@ export class ProvenKey {
   }
 
   /**
+   * Implements {@link Bls.proveKeys} with a backend's arithmetic.
+   * @internal
+   */
+  static proveAll(batch: readonly KeyWithProof[], weightedSum: WeightedSum): ProvenKey[] {
+    const checked = Array.from(expectList(batch, 'batch', MAX_KEYS), (each) =>
+      expectObject(each, 'batch item'),
+    );
+    const keys = provenInBatch(checked, weightedSum);
+    // A failed batch does not show which key is at fault, so the keys are then checked one by one.
+    return keys?.map((bytes) => new ProvenKey(proven, bytes)) ?? proveEach(checked, ProvenKey.prove);
+  }
+
+  /**
    * Returns the public key of a secret key. No proof is needed, since the caller has the secret.
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    * @internal
@@ -60,6 +78,18 @@ export class ProvenKey {
   get bytes(): Uint8Array {
     return this.#bytes.slice();
   }
+}
+
+/** Validates keys one by one with `proveKey`, and adds the position of the first invalid one to its error, as `index`. */
+export function proveEach(batch: readonly KeyWithProof[], proveKey: Bls['proveKey']): ProvenKey[] {
+  return batch.map(({ publicKey, possession }, index) => {
+    try {
+      return proveKey(publicKey, possession);
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      throw new ConcordatError({ ...error.detail, index }, error.message);
+    }
+  });
 }
 
 /**
@@ -107,6 +137,14 @@ export interface Bls {
    * @throws {@link BlsError} `BLS_KEY_INVALID` or `BLS_POSSESSION_NOT_PROVEN`.
    */
   proveKey(publicKey: Uint8Array, possession: Uint8Array): ProvenKey;
+
+  /**
+   * Validates up to 1,024 untrusted keys and their proofs of possession as one batch, which is faster than {@link Bls.proveKey}
+   * for each. Every proof gets a 128-bit weight from a hash of the batch, so that invalid proofs cannot cancel out.
+   * @returns the keys in the order of the batch
+   * @throws the error of {@link Bls.proveKey} for the first invalid key, with its position as `index`
+   */
+  proveKeys(batch: readonly KeyWithProof[]): ProvenKey[];
 
   /** Verifies a signature. Returns false for malformed arguments and never throws. */
   verify(key: ProvenKey, message: Uint8Array, signature: Uint8Array): boolean;

@@ -1,7 +1,14 @@
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
-import { distinctMessages, expectSecretKey, haveSameLength, provePossession } from './core.js';
+import {
+  decodeSignature as decodeWithNoble,
+  distinctMessages,
+  expectSecretKey,
+  haveSameLength,
+  provePossession,
+} from './core.js';
+import type { WeightedSum } from './possession.js';
 
 /** A curve point of blst that can be serialized. */
 export interface SerializablePoint {
@@ -62,8 +69,8 @@ export interface BlstModule<
  * blst derives public keys and signs in C and assembly that is written to run in constant time. The
  * JavaScript checks and copies around it have no such guarantee.
  *
- * blst's domain separation tag is fixed to that of signatures, so proofs of possession use the JavaScript
- * implementation, which is not constant-time. blst validates points only on request; this adapter validates
+ * The package exposes no pairing, and its domain separation tag is fixed to that of signatures. Proofs of possession are
+ * therefore made, hashed and paired in JavaScript, which is not constant-time; blst validates and sums those of a batch. blst validates points only on request; this adapter validates
  * each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
@@ -88,6 +95,23 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
     return blst.Signature.fromBytes(signature, true, true);
   };
 
+  // blst multiplies only by weights that it keeps secret, so this doubles and adds, for all signatures at once.
+  const weightedSum: WeightedSum = (signatures, weights) => {
+    let decoded: S[];
+    try {
+      decoded = signatures.map(decodeSignature);
+    } catch {
+      return null;
+    }
+    let total: S | undefined;
+    for (let bit = 1n << 127n; bit > 0n; bit >>= 1n) {
+      const terms = decoded.filter((_, i) => (weights[i]! & bit) !== 0n);
+      if (total) terms.push(total, total);
+      if (terms.length > 0) total = blst.aggregateSignatures(terms);
+    }
+    return total ? decodeWithNoble(total.toBytes(true)) : null;
+  };
+
   const secret = (secretKey: Uint8Array) => blst.SecretKey.fromBytes(expectSecretKey(secretKey));
 
   return {
@@ -100,6 +124,8 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
     provePossession,
 
     proveKey: ProvenKey.prove,
+
+    proveKeys: (batch) => ProvenKey.proveAll(batch, weightedSum),
 
     verify(key, message, signature) {
       try {

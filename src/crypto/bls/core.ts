@@ -2,9 +2,10 @@
 // numbers refer to that draft.
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
-import { numberToBytesBE } from '@noble/curves/utils.js';
-import { expectAnyBytes, toHex } from '../encoding/bytes.js';
+import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { expectAnyBytes, toHex, uint64 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
+import { hash } from '../hashes/hash.js';
 
 /**
  * The reasons for rejecting a BLS key, proof of possession or signature. The details never contain a secret.
@@ -13,9 +14,13 @@ export type BlsError =
   /** The secret key is not 32 bytes, is zero, or is not below the group order. */
   | { readonly code: 'BLS_SECRET_KEY_INVALID' }
   /** The public key is not 48 bytes, is not in the subgroup, or is the point at infinity. */
-  | { readonly code: 'BLS_KEY_INVALID'; readonly reason: 'length' | 'point' | 'infinity' }
+  | {
+      readonly code: 'BLS_KEY_INVALID';
+      readonly reason: 'length' | 'point' | 'infinity';
+      readonly index?: number;
+    }
   /** The proof of possession does not match the key. */
-  | { readonly code: 'BLS_POSSESSION_NOT_PROVEN' }
+  | { readonly code: 'BLS_POSSESSION_NOT_PROVEN'; readonly index?: number }
   /** The signature at `index` is not a point of the subgroup. */
   | { readonly code: 'BLS_SIGNATURE_INVALID'; readonly index: number }
   /** There is nothing to aggregate. */
@@ -189,4 +194,21 @@ export function haveSameLength(...lists: readonly unknown[]): boolean {
     first.length > 0 &&
     lists.every((list) => Array.isArray(list) && list.length === first.length)
   );
+}
+
+/**
+ * Derives a 128-bit weight for each term from a hash of the whole batch. This is the small-exponents test of
+ * Bellare, Garay and Rabin (1998), made deterministic with the Fiat-Shamir heuristic. A weight is from 1
+ * to 2^128 − 1, because zero would omit its term.
+ */
+export function batchWeights(
+  keys: readonly Uint8Array[],
+  messages: readonly Uint8Array[],
+  signatures: readonly Uint8Array[],
+): bigint[] {
+  const seed = keys.reduce<Uint8Array>(
+    (chained, key, i) => hash('batch', chained, key, messages[i]!, signatures[i]!),
+    new Uint8Array(),
+  );
+  return keys.map((_, i) => bytesToNumberBE(hash('batch', seed, uint64(i)).subarray(0, 16)) || 1n);
 }

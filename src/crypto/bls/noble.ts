@@ -1,10 +1,8 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
-import { bytesToNumberBE } from '@noble/curves/utils.js';
-import { uint64 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
-import { hash } from '../hashes/hash.js';
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 import {
+  batchWeights,
   coreSign,
   coreVerify,
   type DistinctMessage,
@@ -19,6 +17,7 @@ import {
   SIGNATURE_DST,
   type SignaturePoint,
 } from './core.js';
+import type { WeightedSum } from './possession.js';
 
 const G1 = bls12_381.G1.Point;
 const G2 = bls12_381.G2.Point;
@@ -66,22 +65,15 @@ function pairingHolds(
   return Fp12.eql(bls12_381.pairingBatch(pairs.filter(({ g1, g2 }) => !g1.is0() && !g2.is0())), Fp12.ONE);
 }
 
-/**
- * Derives a 128-bit weight for each term from a hash of the whole batch. This is the small-exponents test of
- * Bellare, Garay and Rabin (1998), made deterministic with the Fiat-Shamir heuristic. A weight of zero has
- * probability 2^-128 and would only omit its term.
- */
-function batchWeights(
-  keys: readonly ProvenKey[],
-  messages: readonly Uint8Array[],
-  signatures: readonly Uint8Array[],
-): bigint[] {
-  const seed = keys.reduce<Uint8Array>(
-    (chained, key, i) => hash('batch', chained, key.bytes, messages[i]!, signatures[i]!),
-    new Uint8Array(),
-  );
-  return keys.map((_, i) => bytesToNumberBE(hash('batch', seed, uint64(i)).subarray(0, 16)));
-}
+const weightedSum: WeightedSum = (signatures, weights) => {
+  let total = G2.ZERO;
+  for (const [i, signature] of signatures.entries()) {
+    const point = decodeSignature(signature);
+    if (point === null) return null;
+    total = total.add(point.multiplyUnsafe(weights[i]!));
+  }
+  return total.is0() ? null : total;
+};
 
 /**
  * The JavaScript implementation of {@link Bls}, which also runs in browsers. Signing takes about 18 ms and
@@ -97,6 +89,8 @@ export const nobleBls: Bls = {
   provePossession,
 
   proveKey: ProvenKey.prove,
+
+  proveKeys: (batch) => ProvenKey.proveAll(batch, weightedSum),
 
   verify: (key, message, signature) => nobleBls.fastAggregateVerify([key], message, signature),
 
@@ -137,7 +131,11 @@ export const nobleBls: Bls = {
     const distinct = distinctMessages(messages);
     const points = Array.from(signatures, decodeSignature);
     if (found === null || distinct === null || points.includes(null)) return false;
-    const weights = batchWeights(keys, messages, signatures);
+    const weights = batchWeights(
+      keys.map((key) => key.bytes),
+      messages,
+      signatures,
+    );
     return pairingHolds(
       found.map((key, i) => key.multiplyUnsafe(weights[i]!)),
       distinct,

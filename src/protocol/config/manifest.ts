@@ -293,8 +293,7 @@ export class Manifest {
       expectKey(bank, 'x25519');
     }
     // This is by far the most expensive check, so it runs last and only for a manifest that the banks signed.
-    const keys = body.banks.map((bank) => provenKey(bank, suite.bls));
-    return new Manifest(body, signatures, keys);
+    return new Manifest(body, signatures, provenKeys(body.banks, suite.bls));
   }
 
   /** Returns the canonical bytes of the manifest with its signatures. */
@@ -405,14 +404,18 @@ export function cancellingKeys(
   return null;
 }
 
-/** Verifies the proof of possession of a bank's BLS key, and adds the bank's name to any error. */
-function provenKey({ id, bls: key, possession }: BankEntry, bls: Bls): ProvenKey {
+/** Verifies the proofs of possession of the banks' BLS keys, and names the bank at fault in any error. */
+function provenKeys(banks: readonly BankEntry[], bls: Bls): ProvenKey[] {
   try {
-    return bls.proveKey(key, possession);
+    return bls.proveKeys(banks.map((bank) => ({ publicKey: bank.bls, possession: bank.possession })));
   } catch (error) {
-    if (!(error instanceof ConcordatError)) throw error;
-    const detail = { ...error.detail, bank: id } as { readonly code: string };
-    throw new ConcordatError(detail, `manifest refused: the BLS key of ${id}: ${error.message}`);
+    if (!(error instanceof ConcordatError) || error.detail.index === undefined) throw error;
+    const { index, ...detail } = error.detail;
+    const bank = banks[index]!.id;
+    throw new ConcordatError(
+      { ...detail, bank },
+      `manifest refused: the BLS key of ${bank}: ${error.message}`,
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Bls, ProvenKey } from '../../crypto/bls/bls.js';
+import { type Bls, ProvenKey, proveEach } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
@@ -8,6 +8,7 @@ import { DEFAULT_PARAMETERS, defaultStatistics, type ProtocolParameters } from '
 import type { ProofTerms } from '../config/proof-terms.js';
 import { generateOprfKey } from '../oprf/dkg/in-process.js';
 import type { OprfLimits } from '../oprf/terms.js';
+import { methodsOf } from '../signing/counting-suite.js';
 import type { Suite } from '../signing/suite.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
@@ -63,7 +64,8 @@ function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
   const own = keys.flatMap((each) => ownProvenKeys.get(each) ?? []);
   const proveKey: Bls['proveKey'] = (key, possession) =>
     own.find(({ bytes }) => equalBytes(bytes, key)) ?? suite.bls.proveKey(key, possession);
-  return { ...suite, bls: Object.create(suite.bls, { proveKey: { value: proveKey } }) };
+  const proveKeys: Bls['proveKeys'] = (batch) => proveEach(batch, proveKey);
+  return { ...suite, bls: { ...methodsOf(suite.bls), proveKey, proveKeys } };
 }
 
 /** The options of {@link createConsortium}. */

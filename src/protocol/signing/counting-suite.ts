@@ -54,6 +54,7 @@ export function methodsOf(bls: Bls): Bls {
     sign: (secret, message) => bls.sign(secret, message),
     provePossession: (secret) => bls.provePossession(secret),
     proveKey: (key, possession) => bls.proveKey(key, possession),
+    proveKeys: (batch) => bls.proveKeys(batch),
     verify: (key, message, signature) => bls.verify(key, message, signature),
     aggregate: (signatures) => bls.aggregate(signatures),
     fastAggregateVerify: (keys, message, signature) => bls.fastAggregateVerify(keys, message, signature),

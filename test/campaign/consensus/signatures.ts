@@ -1,5 +1,5 @@
 import { sha256 } from '@noble/hashes/sha2.js';
-import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
+import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity as ed25519 } from '../../../src/crypto/keys/identity.js';
@@ -84,7 +84,8 @@ export function simulatedSuite(): Suite {
       return expected !== null && equalBytes(padded(expected, 64), signature);
     },
   };
-  return { bls, identity } as unknown as Suite;
+  const proveKeys: Bls['proveKeys'] = (batch) => proveEach(batch, bls.proveKey);
+  return { bls: { ...bls, proveKeys }, identity } as unknown as Suite;
 }
 
 /** Reduces 32 bytes to a BLS secret key, below the 255-bit group order. */

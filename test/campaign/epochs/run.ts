@@ -1,4 +1,4 @@
-import type { Bls, ProvenKey } from '../../../src/crypto/bls/bls.js';
+import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
@@ -263,13 +263,11 @@ export class EpochCampaign {
 /** Checks each proof of possession once. */
 function provingOnce(bls: Bls): Bls {
   const known = new Map<string, ProvenKey>();
-  return {
-    ...methodsOf(bls),
-    proveKey: (key, possession) => {
-      const name = `${toHex(key)} ${toHex(possession)}`;
-      const proven = known.get(name) ?? bls.proveKey(key, possession);
-      known.set(name, proven);
-      return proven;
-    },
+  const proveKey: Bls['proveKey'] = (key, possession) => {
+    const name = `${toHex(key)} ${toHex(possession)}`;
+    const proven = known.get(name) ?? bls.proveKey(key, possession);
+    known.set(name, proven);
+    return proven;
   };
+  return { ...methodsOf(bls), proveKey, proveKeys: (batch) => proveEach(batch, proveKey) };
 }
