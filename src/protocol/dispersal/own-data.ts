@@ -302,9 +302,10 @@ export class KeyedRecords {
   constructor(
     readonly name: string,
     key: Uint8Array,
-    { store, rows }: Dataset,
+    dataset: Dataset,
     run: number,
   ) {
+    const { store, rows } = dataset;
     this.key = new SketchKey(key);
     this.#store = store;
     let items = SketchItems.fromStore(this.key, store, rows);
