@@ -1,7 +1,14 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import { budgetProblems, exampleProblems, stabilityProblems, tagProblems } from '../../tools/api/rules.js';
-import { readSurfaces, type Surface } from '../../tools/api/surface.js';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  budgetProblems,
+  exampleProblems,
+  publicDeclarations,
+  stabilityProblems,
+  tagProblems,
+} from '../../tools/api/rules.js';
+import { readSurfaces, type Surface, unexportedBehind } from '../../tools/api/surface.js';
 import { build, ROOT } from '../cli/built.js';
+import { SamplePackage } from './sample-package.js';
 
 describe('the public API', () => {
   let surfaces: Surface[];
@@ -27,5 +34,123 @@ describe('the public API', () => {
 
   it('has a runnable example on every function and class of the root, and on the main names of each subpath', () => {
     expect(problems(exampleProblems)).toEqual([]);
+  });
+});
+
+const ROOT_ENTRY = `
+/**
+ * @module sample
+ * @categoryDescription Shapes
+ * Things with corners.
+ */
+import type { Hidden, Trial } from './other.js';
+export type { Trial } from './other.js';
+/** @stable @category Shapes */
+export interface Leaky { readonly inner: Hidden }
+/** @stable @category Shapes */
+export interface Honest {
+  /** @experimental */
+  readonly inner: Hidden;
+}
+/** @category Shapes */
+export type Untagged = string;
+/** @stable @experimental @category Shapes */
+export type Both = string;
+/** @stable */
+export type Uncategorised = string;
+/** @stable @category Colours */
+export type Undescribed = string;
+/**
+ * @example
+ * \`\`\`ts
+ * import { shown } from 'sample';
+ * console.log(shown()); // 1
+ * \`\`\`
+ * @stable @category Shapes
+ */
+export declare function shown(): number;
+/**
+ * @example
+ * \`\`\`ts
+ * import { silent } from 'sample';
+ * silent();
+ * \`\`\`
+ * @stable @category Shapes
+ */
+export declare const silent: () => number;
+`;
+
+const OTHER = `
+/** @experimental @category Shapes */
+export interface Trial { readonly size: number }
+type Deeper = readonly Trial[];
+export interface Hidden { readonly trials: Deeper }
+`;
+
+const SUBPATH_ENTRY = `
+/** @packageDocumentation */
+export type { Trial } from './other.js';
+/** @stable @category Shapes */
+export * as tools from './tools.js';
+`;
+
+describe('the rules for the public API', () => {
+  const sample = new SamplePackage(['index', 'extra']);
+  let surfaces: Surface[];
+  beforeAll(() => {
+    sample.declare('index', ROOT_ENTRY);
+    sample.declare('other', OTHER);
+    sample.declare('extra', SUBPATH_ENTRY);
+    sample.declare('tools', 'export declare const LIMIT: number;');
+    surfaces = readSurfaces(sample.root);
+  });
+  afterAll(() => sample.remove());
+
+  it('count types and members of namespaces, and a re-exported declaration once', () => {
+    expect([...surfaces[1]!.exports.keys()]).toEqual(['Trial', 'tools', 'tools.LIMIT']);
+    expect(publicDeclarations(surfaces).size).toBe(11);
+  });
+
+  it('find the unexported types behind public signatures', () => {
+    expect(unexportedBehind(publicDeclarations(surfaces)).map(({ name }) => name)).toEqual([
+      'Hidden',
+      'Deeper',
+    ]);
+  });
+
+  it('find missing and contradictory tags', () => {
+    expect(surfaces.flatMap((surface) => tagProblems(surface, surfaces)).sort()).toEqual([
+      'Both needs exactly one of @stable and @experimental',
+      'Uncategorised needs a @category',
+      'Undescribed is in the category "Colours", which needs a @categoryDescription',
+      'Untagged needs exactly one of @stable and @experimental',
+      'the first comment needs @module sample/extra',
+      'tools is in the category "Shapes", which needs a @categoryDescription',
+      'tools.LIMIT needs exactly one of @stable and @experimental',
+    ]);
+  });
+
+  it('find an experimental type behind unexported ones, unless the member is marked', () => {
+    expect(stabilityProblems(surfaces[0]!)).toEqual([
+      'Leaky is stable but exposes an experimental name: Leaky > Hidden > Deeper > Trial',
+    ]);
+  });
+
+  it('do not accept an example that promises no output', () => {
+    expect(exampleProblems(surfaces[0]!)).toEqual([expect.stringMatching(/^silent needs an @example/)]);
+  });
+
+  it('allow exactly the budgets', () => {
+    const trial = surfaces[0]!.exports.get('Trial')!;
+    const sized = (name: string, length: number): Surface => ({
+      name,
+      docstring: '',
+      exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...trial }])),
+    });
+    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 370)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 31), sized('sample/extra', 370)])).toEqual([
+      'the root has 31 names, more than 30',
+      'the package has 401 names, more than 400',
+    ]);
   });
 });
