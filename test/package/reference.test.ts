@@ -33,7 +33,7 @@ describe('the reference', () => {
 
   it('is made under both checks, whose warnings fail it', () => {
     expect(JSON.parse(textOf('typedoc.json'))).toMatchObject({
-      plugin: ['./tools/site/check-properties.mjs', './tools/site/check-links.mjs', './tools/site/theme.mjs'],
+      plugin: expect.arrayContaining(['./tools/site/check-properties.mjs', './tools/site/check-links.mjs']),
       treatWarningsAsErrors: true,
       treatValidationWarningsAsErrors: true,
     });
@@ -135,5 +135,21 @@ describe('the check of anchors', () => {
       'a/c.html: none.html: there is no a/none.html',
       'a/c.html: b.html#There: no such anchor',
     ]);
+  });
+});
+
+describe('the summary beside a name', () => {
+  it.each([
+    ['Signs a message. It is deterministic.', 'Signs a message.'],
+    ['Takes 1.5 seconds.\nOr more.', 'Takes 1.5 seconds.'],
+    [
+      'The sketch of Yang et al. with A. Shamir as a guest. More.',
+      'The sketch of Yang et al. with A. Shamir as a guest.',
+    ],
+    ['One sentence.', 'One sentence.'],
+  ])('is the first sentence of %j', async (text, sentence) => {
+    const { firstSentence } = await import(plugin('reference-context.mjs'));
+    const code = { kind: 'code', text: '`a. b`' };
+    expect(firstSentence([code, { kind: 'text', text }])).toEqual([code, { kind: 'text', text: sentence }]);
   });
 });

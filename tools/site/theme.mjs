@@ -4,6 +4,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix, resolve } from 'node:path';
 import { DefaultTheme, JSX, Renderer } from 'typedoc';
+import { ReferenceContext } from './reference-context.mjs';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const PLAYGROUND = 'playground/index.html';
@@ -49,6 +50,8 @@ export function load(app) {
   renderer.defineTheme(
     'site',
     class extends DefaultTheme {
+      ContextClass = ReferenceContext;
+
       buildNavigation(project) {
         const link = ({ title, document }) =>
           document ? [{ text: title, path: this.router.getFullUrl(document), kind: document.kind }] : [];
