@@ -58,6 +58,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/replicas-killed.test.ts',
   'test/node/signer/signer.test.ts',
   'test/sources/five-forms.test.ts',
+  'test/package/api-reports.test.ts',
+  'test/package/docstring-examples.test.ts',
   'test/package/examples.test.ts',
   'test/package/guides.test.ts',
   'test/package/replication-guides.test.ts',

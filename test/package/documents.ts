@@ -66,9 +66,3 @@ const typescriptIn = (file: string, markdown: string): Snippet[] =>
   blocksOf(markdown)
     .filter(({ language }) => language === 'ts')
     .map(({ code, line }) => ({ place: `${file}:${line}`, code }));
-
-/** The docstring that stands before a declaration of a source text; empty when none does. */
-export function docstringOf(source: string, declaration: string): string {
-  const before = source.slice(0, source.indexOf(`\n${declaration}`) + 1);
-  return before.endsWith('*/\n') ? before.slice(before.lastIndexOf('/**')) : '';
-}

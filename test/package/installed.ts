@@ -79,12 +79,17 @@ export class Installed {
     const modules = join(this.directory, 'node_modules');
     mkdirSync(join(modules, 'concordat'), { recursive: true });
     execFileSync('tar', ['-xzf', this.tarball, '--strip-components=1', '-C', join(modules, 'concordat')]);
-    for (const place of [...runtimePackages().keys(), ...BESIDE]) {
+    this.link([...runtimePackages().keys(), ...BESIDE]);
+    this.write('package.json', '{ "type": "module", "private": true }');
+  }
+
+  /** Adds packages of this checkout, such as `node_modules/pg`, to the project. Missing ones are left out. */
+  link(places: readonly string[]): void {
+    for (const place of places) {
       if (place.lastIndexOf('node_modules/') > 0 || !existsSync(join(ROOT, place))) continue;
       mkdirSync(dirname(join(this.directory, place)), { recursive: true });
       symlinkSync(join(ROOT, place), join(this.directory, place), 'dir');
     }
-    this.write('package.json', '{ "type": "module", "private": true }');
   }
 
   /** The package as it is installed. */

@@ -15,7 +15,7 @@ import {
   transpiled,
   typeErrors,
 } from './consumer.js';
-import { docstringExamples, docstringOf, examplesIn, snippets, textOf } from './documents.js';
+import { examplesIn, snippets, textOf } from './documents.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
@@ -163,50 +163,5 @@ describe('the examples of the README', () => {
       `true 2\n2 divergent [ 'west' ]\n32 true\n`,
       `[ 1n, 100n ] function [ 'north' ]\n`,
     ]);
-  });
-});
-
-/** Returns the output that an example's comments promise, as in `console.log(…); // this`. */
-const printedBy = (code: string): string[] =>
-  [...code.matchAll(/^console\.log\(.*\); \/\/ (.+)$/gm)].map(([, printed]) => printed!);
-
-describe('the examples of docstrings', () => {
-  /** Programs: they import what they use, and nothing that only a host has. */
-  const programs = docstringExamples().filter(({ code }) => /^import /m.test(code) && !isForNode(code));
-
-  it('are there for the calls that most programs need, and for every namespace of the cryptography', () => {
-    const namespaces = textOf('src/crypto/index.ts').match(/^export \* as \w+/gm)!;
-    expect(namespaces.length).toBe(13);
-    const declarations = [
-      ...namespaces.map((namespace) => ['src/crypto/index.ts', namespace]),
-      ['src/crypto/hashes/hash.ts', 'export function hash('],
-      ['src/crypto/keys/identity.ts', 'export const identity '],
-      ['src/data/schema/schema-json.ts', 'export function defineSchema('],
-      ['src/data/records/dataset.ts', 'export class Dataset '],
-      ['src/data/sketch/sketch-decoder.ts', 'export class SketchDecoder '],
-      ['src/protocol/bank.ts', 'export class Bank '],
-      ['src/protocol/config/setup.ts', 'export function proposeManifest('],
-      ['src/protocol/seal/verify-seal.ts', 'export async function verifySeal('],
-      ['src/reconcile.ts', 'export async function reconcile('],
-      ['src/sim/run/simulate.ts', 'export async function simulate('],
-      ['src/sim/adversaries/adversary.ts', 'export function defineAdversary('],
-      ['src/node/host/node.ts', 'export class Node '],
-    ] as const;
-    const without = declarations.filter(
-      ([file, declaration]) => !docstringOf(textOf(file!), declaration!).includes('```ts'),
-    );
-    expect(without).toEqual([]);
-  });
-
-  it('print what their comments say', async () => {
-    expect(programs.length).toBeGreaterThanOrEqual(20);
-    const marks = programs.map(({ place, code }, i) => {
-      project.write(`example-${i}.mjs`, transpiled(code));
-      return `console.log('== ${place}');\nawait import('./example-${i}.mjs');`;
-    });
-    const { stdout } = await run(process.execPath, [project.write('examples.mjs', marks.join('\n'))]);
-    const expected = programs.map(({ place, code }) => [`== ${place}`, ...printedBy(code), ''].join('\n'));
-    for (const { place, code } of programs) expect(printedBy(code).length, place).toBeGreaterThan(0);
-    expect(stdout.split(/^(?=== )/m)).toEqual(expected);
   });
 });
