@@ -9,6 +9,9 @@ import { concatBytes, expectAnyBytes, uint64, utf8 } from '../encoding/bytes.js'
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
+import { ORDER } from './scalar-codec.js';
+
+export { ORDER };
 
 /** The errors of decoding a point or deriving a scalar. */
 export type GroupError =
@@ -27,13 +30,7 @@ export type GroupError =
 export type GroupPoint = EdwardsPoint;
 
 const { Point } = babyjubjub;
-const { Fp, Fn } = Point;
-
-/**
- * The order of the subgroup, EIP-2494's `l`, a prime of 251 bits:
- * 2736030358979909402780800718157159386076813972158567259200215660948447373041. Scalars are integers from 0 below it.
- */
-export const ORDER: bigint = Fn.ORDER;
+const { Fp } = Point;
 
 /** The neutral element. */
 export const ZERO: GroupPoint = Point.ZERO;

@@ -1,15 +1,11 @@
 // The scalars of Baby Jubjub: their codec, polynomials and interpolation over them, and linear combinations of points.
 import { Field } from '@noble/curves/abstract/modular.js';
-import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { type Codec, encodingError } from '../encoding/encoding.js';
 import { type GroupPoint, ORDER, ZERO } from './babyjubjub.js';
+
+export { isScalar, SCALAR_LENGTH, scalar } from './scalar-codec.js';
 
 /** The field of the scalars of Baby Jubjub: integers modulo the prime {@link ORDER}. */
 const scalars = Field(ORDER);
-
-/** Whether `value` is a bigint in [0, {@link ORDER}). Accepts any value. */
-export const isScalar = (value: unknown): value is bigint =>
-  typeof value === 'bigint' && value >= 0n && value < ORDER;
 
 /** The sum of two scalars modulo {@link ORDER}. */
 export const addScalars = (a: bigint, b: bigint): bigint => scalars.add(a, b);
@@ -68,26 +64,6 @@ export class Interpolation {
 /** Σ weights[i]·values[i] modulo {@link ORDER}. */
 export const weightedSum = (weights: readonly bigint[], values: readonly bigint[]): bigint =>
   scalars.create(weights.reduce((sum, weight, i) => sum + weight * values[i]!, 0n));
-
-/** The length of an encoded scalar, in bytes. */
-export const SCALAR_LENGTH = 32;
-
-/**
- * The codec for a scalar of Baby Jubjub: 32 bytes, big-endian. Unreduced values are rejected as not
- * canonical.
- */
-export const scalar: Codec<bigint> = {
-  write: (writer, value) => {
-    if (!isScalar(value)) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'scalar' });
-    writer.bytes(numberToBytesBE(value, SCALAR_LENGTH));
-  },
-  read: (reader) => {
-    const { offset } = reader;
-    const value = bytesToNumberBE(reader.bytes(SCALAR_LENGTH, 'scalar'));
-    if (!isScalar(value)) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
-    return value;
-  },
-};
 
 /**
  * Returns Σ scalars[i]·points[i] for scalars that may be secret, using noble's constant-time multiplication.

@@ -9,9 +9,10 @@ import {
   ORDER,
   scalarFromBytes,
 } from '../groups/babyjubjub.js';
+import { MAX_VALUES } from '../groups/scalar-codec.js';
 import { isScalar, linearCombination } from '../groups/scalars.js';
 
-export { ORDER };
+export { MAX_VALUES, ORDER };
 
 /** The errors of committing. They never contain the values, which are secret. */
 export type PedersenError =
@@ -21,9 +22,6 @@ export type PedersenError =
   | { readonly code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' }
   /** There are more than {@link MAX_VALUES} values. */
   | { readonly code: 'PEDERSEN_TOO_MANY_VALUES'; readonly limit: number; readonly got: number };
-
-/** The maximum number of values in a commitment. */
-export const MAX_VALUES = 4096;
 
 const BLINDING_LABEL = 'concordat/1/pedersen/blinding';
 const valueLabel = (index: number): string => `concordat/1/pedersen/value/${index}`;

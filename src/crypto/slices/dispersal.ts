@@ -1,13 +1,25 @@
-// The header and slices of a dispersal: their types, codecs and hashes, and the validation of a header.
+// The shape and the hashes of a dispersal, and the validation of its header.
 import { expectList, expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, uint64 } from '../encoding/bytes.js';
-import { bytes, type Codec, encode, fixed, list, struct, varint } from '../encoding/encoding.js';
+import { encode } from '../encoding/encoding.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { scalar } from '../groups/scalars.js';
 import { hash } from '../hashes/hash.js';
-import { HASH_LENGTH, leafHash } from '../merkle/merkle.js';
+import { HASH_LENGTH, leafHash } from '../merkle/layers.js';
 import { feldman, SharingCommitments } from '../sharing/verifiable-sharing.js';
-import { fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './erasure.js';
+import { type DispersalHeader, fragmentDigest, headerCodec, TAG_LENGTH } from './format.js';
+import { fragmentLength, MAX_FRAGMENTS } from './fragments.js';
+
+export {
+  type DispersalHeader,
+  digestSlice,
+  headerCodec,
+  type Slice,
+  type SliceDigest,
+  sliceCodec,
+  sliceCodecOf,
+  sliceDigestCodec,
+  TAG_LENGTH,
+} from './format.js';
 
 /** The errors of creating a dispersal or accepting its header. */
 export type DispersalError =
@@ -29,9 +41,6 @@ export type DispersalError =
 function dispersalError(detail: DispersalError): never {
   throw new ConcordatError<DispersalError>(detail, messageOf(detail));
 }
-
-/** The length of the Poly1305 authentication tag that encryption adds, in bytes. */
-export const TAG_LENGTH = 16;
 
 /** The parameters of a dispersal. */
 export interface DispersalShape {
@@ -58,81 +67,6 @@ export function expectShape(shape: DispersalShape): void {
 }
 
 /**
- * The public description of a dispersal, which the dealer signs. It is untrusted until
- * {@link Dispersal.accept} passes.
- */
-export interface DispersalHeader {
-  /** The number of receivers. */
-  readonly n: number;
-  /** The number of fragments that reconstruct the ciphertext. */
-  readonly k: number;
-  /** The length of the payload, in bytes. */
-  readonly length: number;
-  /** RFC 6962 root over the n fragments, 32 bytes. */
-  readonly fragmentRoot: Uint8Array;
-  /** The Feldman commitments to the sharing of the encryption key: f + 1 encoded points. */
-  readonly keyCommitments: readonly Uint8Array[];
-}
-
-/**
- * One receiver's part of a dispersal: a fragment and a key share. The share is secret until it is released.
- */
-export interface Slice {
-  /** The receiver's index, from 0. Its share is at x = index + 1. */
-  readonly index: number;
-  /** A fragment of the ciphertext, {@link Dispersal.fragmentLength} bytes. */
-  readonly fragment: Uint8Array;
-  /** The audit path of the fragment. */
-  readonly proof: readonly Uint8Array[];
-  /** The share of the key. */
-  readonly share: bigint;
-}
-
-/**
- * A slice with its fragment replaced by a digest. The dealer signs this form, whose size is independent of
- * the payload.
- */
-export interface SliceDigest extends Pick<Slice, 'index' | 'proof' | 'share'> {
-  /** The length of the fragment, in bytes. */
-  readonly length: number;
-  /** Hash of the fragment, 32 bytes. */
-  readonly digest: Uint8Array;
-}
-
-/** The canonical codec for a header. It does not validate the points; {@link Dispersal.accept} does. */
-export const headerCodec: Codec<DispersalHeader> = struct<DispersalHeader>({
-  n: varint,
-  k: varint,
-  length: varint,
-  fragmentRoot: fixed(HASH_LENGTH, 'fragment root'),
-  keyCommitments: list(fixed(32, 'commitment'), MAX_FRAGMENTS, 'commitments'),
-});
-
-/** The codec for an audit path in a tree of at most {@link MAX_FRAGMENTS} leaves. */
-const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof');
-
-/** Returns the canonical codec for slices whose fragment has at most `maxFragment` bytes. */
-export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>
-  struct<Slice>({
-    index: varint,
-    fragment: bytes(maxFragment, 'fragment'),
-    proof: proofCodec,
-    share: scalar,
-  });
-
-/** The canonical codec for a {@link SliceDigest}. */
-export const sliceDigestCodec: Codec<SliceDigest> = struct<SliceDigest>({
-  index: varint,
-  length: varint,
-  digest: fixed(HASH_LENGTH, 'fragment digest'),
-  proof: proofCodec,
-  share: scalar,
-});
-
-/** The canonical codec for a slice of any size that the erasure code supports. */
-export const sliceCodec: Codec<Slice> = sliceCodecOf(MAX_CODED);
-
-/**
  * Hashes a dispersal's context, shape and length. The result binds the fragments and the ciphertext to that
  * dispersal.
  *
@@ -146,9 +80,6 @@ export const dispersalBinding = (
   length: number,
 ): Uint8Array => hash('dealing', context, uint64(n), uint64(k), uint64(f), uint64(length));
 
-/** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
-const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);
-
 /**
  * Returns a fragment's Merkle leaf. It covers the binding and the index, so a fragment is valid at only one
  * index of one dispersal.
@@ -159,15 +90,6 @@ export const fragmentLeaf = (binding: Uint8Array, index: number, fragment: Uint8
 /** Returns a fragment's Merkle leaf from its digest. */
 export const digestLeaf = (binding: Uint8Array, index: number, digest: Uint8Array): Uint8Array =>
   leafHash(hash('fragment', binding, uint64(index), digest));
-
-/** Replaces a slice's fragment with its digest. */
-export const digestSlice = ({ index, fragment, proof, share }: Slice): SliceDigest => ({
-  index,
-  length: fragment.length,
-  digest: fragmentDigest(fragment),
-  proof,
-  share,
-});
 
 /** A dispersal whose header has been validated. Checking and opening slices require one. */
 export class Dispersal {

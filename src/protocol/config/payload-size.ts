@@ -1,4 +1,4 @@
-import { HASH_LENGTH } from '../../crypto/merkle/merkle.js';
+import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 import { OPRF_ELEMENT_LENGTH } from '../../data/oprf/wire-record.js';
 import { longestRecord } from '../../data/records/record.js';
 import { statisticsFields } from '../../data/records/statistics.js';

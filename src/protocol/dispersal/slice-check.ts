@@ -2,7 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Dispersal, DispersalShape, Slice } from '../../crypto/slices/dispersal.js';
-import { checkSliceDigest, open } from '../../crypto/slices/slices.js';
+import { checkSliceDigest, open } from '../../crypto/slices/open.js';
 import type { Manifest } from '../config/manifest.js';
 import { statisticsWidth } from '../config/payload-size.js';
 import type { SignedCommitment } from '../proposal/commitment.js';

@@ -11,9 +11,8 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/scalars.js';
+import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import {
   type DispersalHeader,
   digestSlice,
@@ -23,8 +22,8 @@ import {
   sliceCodecOf,
   sliceDigestCodec,
   TAG_LENGTH,
-} from '../../crypto/slices/dispersal.js';
-import { fragmentLength } from '../../crypto/slices/erasure.js';
+} from '../../crypto/slices/format.js';
+import { fragmentLength } from '../../crypto/slices/fragments.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';

@@ -15,7 +15,8 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { scalar } from '../../crypto/groups/scalars.js';
-import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
+import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
+import { verifyMultiproof } from '../../crypto/merkle/verify.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import {
   decodeWireRecord,

@@ -6,8 +6,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
-import { MAX_FRAGMENTS } from '../../crypto/slices/erasure.js';
-import { checkSlice } from '../../crypto/slices/slices.js';
+import { MAX_FRAGMENTS } from '../../crypto/slices/fragments.js';
+import { checkSlice } from '../../crypto/slices/open.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   type AcceptedSlices,

@@ -11,9 +11,8 @@ import {
   varint,
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/scalars.js';
+import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { TableRule } from '../../data/conflict/conflict.js';
 import type { ClassRule } from '../../data/conflict/key-class.js';
 import type { Entry } from '../../data/records/dataset.js';

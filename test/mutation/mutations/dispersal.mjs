@@ -12,7 +12,7 @@ export const dispersal = [
     guarantee: 'agreement: banks that use different fragments open different payloads',
     edits: [
       {
-        file: 'crypto/slices/slices.ts',
+        file: 'crypto/slices/open.ts',
         find: "if (!equalBytes(again, header.fragmentRoot)) return { verdict: 'not-codeword' };",
         replace: 'void again;',
       },

@@ -1,6 +1,7 @@
 import { loadBls } from '../../../crypto/bls/load.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
-import { leafHash, verifyInclusion } from '../../../crypto/merkle/merkle.js';
+import { leafHash } from '../../../crypto/merkle/layers.js';
+import { verifyInclusion } from '../../../crypto/merkle/verify.js';
 import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
 import {
   classContent,

@@ -1,0 +1,160 @@
+// Verification of Merkle proofs, and the checks of untrusted input. Nothing here builds a tree, so a verifier does not load
+// merkletreejs.
+
+import { expectList, expectObject } from '../encoding/argument.js';
+import { equalBytes, joinBytes } from '../encoding/bytes.js';
+import { ConcordatError, messageOf } from '../encoding/error.js';
+import { type Consistency, consistencyPath, consistencyRoots } from './consistency.js';
+import { type Inclusion, inclusionLength, inclusionRoot } from './inclusion.js';
+import { HASH_LENGTH, nodeHash, rootOfLeaves } from './layers.js';
+import { type MultiInclusion, multiproofLength, multiproofRoot } from './multiproof.js';
+
+/**
+ * The errors of building a tree or verifying a proof. `which` is a position in a list; for roots, 0 is the
+ * old one and 1 the new.
+ */
+export type MerkleError =
+  /** A hash is not 32 bytes. */
+  | {
+      readonly code: 'MERKLE_HASH_WRONG_LENGTH';
+      readonly what: 'leaf' | 'proof' | 'root';
+      readonly which: number;
+      readonly got: number;
+    }
+  /** A leaf's index is not in [0, size). */
+  | { readonly code: 'MERKLE_INDEX_OUT_OF_RANGE'; readonly index: number; readonly size: number }
+  /** A multiproof has no leaves. */
+  | { readonly code: 'MERKLE_INDICES_EMPTY' }
+  /** The index at `which` is not above the one before. */
+  | { readonly code: 'MERKLE_INDICES_NOT_ASCENDING'; readonly which: number }
+  /** The sizes do not satisfy 0 < old ≤ new, and are not both 0. */
+  | { readonly code: 'MERKLE_SIZES_OUT_OF_ORDER'; readonly oldSize: number; readonly newSize: number }
+  /** The number of leaves is not the expected one. */
+  | { readonly code: 'MERKLE_LEAVES_WRONG_COUNT'; readonly expected: number; readonly got: number }
+  /** The proof has the wrong number of hashes for this claim. */
+  | { readonly code: 'MERKLE_PROOF_WRONG_LENGTH'; readonly expected: number; readonly got: number }
+  /**
+   * The proof does not lead to the root of the tree of `size` leaves. `index` is present for a single leaf.
+   */
+  | { readonly code: 'MERKLE_ROOT_MISMATCH'; readonly index?: number; readonly size: number };
+
+export function merkleError(detail: MerkleError): never {
+  throw new ConcordatError<MerkleError>(detail, messageOf(detail));
+}
+
+function expectHash(bytes: Uint8Array, what: 'leaf' | 'proof' | 'root', which = 0): Uint8Array {
+  const got = bytes instanceof Uint8Array ? bytes.length : -1;
+  if (got !== HASH_LENGTH) merkleError({ code: 'MERKLE_HASH_WRONG_LENGTH', what, which, got });
+  return bytes;
+}
+
+function expectHashes(hashes: readonly Uint8Array[], what: 'leaf' | 'proof'): void {
+  for (const [which, hash] of hashes.entries()) expectHash(hash, what, which);
+}
+
+/** Returns the length of an array, or −1 for any other value. */
+const countOf = (list: unknown): number => (Array.isArray(list) ? list.length : -1);
+
+export function joined(hashes: readonly Uint8Array[]): Uint8Array {
+  // Validate before allocating, because a sparse array can have any length without using memory.
+  expectHashes(expectList(hashes, 'leafHashes'), 'leaf');
+  return joinBytes(hashes);
+}
+
+/**
+ * Computes the 32-byte root over leaf hashes without keeping the tree.
+ * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH`, or `ArgumentError`.
+ */
+export const root = (leafHashes: readonly Uint8Array[]): Uint8Array => rootOfLeaves(joined(leafHashes));
+
+function expectProof(proof: readonly Uint8Array[], expected: number): void {
+  const got = countOf(proof);
+  if (got !== expected) merkleError({ code: 'MERKLE_PROOF_WRONG_LENGTH', expected, got });
+  expectHashes(proof, 'proof');
+}
+
+export function expectIndex(index: number, size: number): void {
+  if (!Number.isSafeInteger(size) || !Number.isSafeInteger(index) || index < 0 || index >= size)
+    merkleError({ code: 'MERKLE_INDEX_OUT_OF_RANGE', index, size });
+}
+
+export function expectIndices(indices: readonly number[], size: number): void {
+  if (countOf(indices) <= 0) merkleError({ code: 'MERKLE_INDICES_EMPTY' });
+  for (let which = 0; which < indices.length; which++) {
+    expectIndex(indices[which]!, size);
+    if (which > 0 && indices[which]! <= indices[which - 1]!)
+      merkleError({ code: 'MERKLE_INDICES_NOT_ASCENDING', which });
+  }
+}
+
+export function expectSizes(oldSize: number, newSize: number): void {
+  const ordered = Number.isSafeInteger(newSize) && Number.isSafeInteger(oldSize) && oldSize <= newSize;
+  if (!ordered || oldSize < 0 || (oldSize === 0 && newSize > 0))
+    merkleError({ code: 'MERKLE_SIZES_OUT_OF_ORDER', oldSize, newSize });
+}
+
+/**
+ * Verifies an audit path (RFC 9162 §2.1.3.2), and throws if it is invalid. The proof must have exactly the
+ * length that `index` and `size` require; otherwise an inner node could pass as a leaf, or a leaf at another
+ * index.
+ *
+ * A root does not determine the number of leaves. If the size matters, sign it together with the root.
+ *
+ * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
+ */
+export function verifyInclusion(claim: Inclusion): void {
+  const { index, size, leaf, proof, root } = expectObject(claim, 'claim');
+  expectIndex(index, size);
+  expectHash(root, 'root');
+  expectProof(proof, inclusionLength(index, size));
+  const hash = inclusionRoot({ index, size, leaf: expectHash(leaf, 'leaf'), proof }, nodeHash);
+  if (!equalBytes(hash, root)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', index, size });
+}
+
+/**
+ * Verifies a multiproof, and throws if it is invalid. The format is our own, since RFC 6962 has none. Each
+ * claim has exactly one proof: repeated indices and surplus or missing leaves or hashes are rejected, because
+ * they would leave something unchecked. Takes O(|indices| · log size) steps, even for a forged size.
+ *
+ * A root does not determine the number of leaves: any size that joins the same subtrees in the same way
+ * passes. If the size matters, sign it together with the root.
+ *
+ * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE`,
+ * `MERKLE_INDICES_NOT_ASCENDING`, `MERKLE_LEAVES_WRONG_COUNT`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
+ */
+export function verifyMultiproof(claim: MultiInclusion): void {
+  const { indices, size, leaves, proof, root } = expectObject(claim, 'claim');
+  expectIndices(indices, size);
+  expectHash(root, 'root');
+  const got = countOf(leaves);
+  if (got !== indices.length)
+    merkleError({ code: 'MERKLE_LEAVES_WRONG_COUNT', expected: indices.length, got });
+  expectHashes(leaves, 'leaf');
+  expectProof(proof, multiproofLength(indices, size));
+  const hash = multiproofRoot({ indices, size, leaves, proof }, nodeHash);
+  if (!equalBytes(hash, root)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size });
+}
+
+/**
+ * Verifies that the new tree only appends leaves to the old one (RFC 9162 §2.1.4.2), and throws otherwise.
+ * The proof must have exactly the length that the sizes require. For equal sizes it is empty and the roots
+ * must be equal. A claim from the empty tree to a larger one is rejected, because it would be vacuous.
+ *
+ * A root does not determine the number of leaves, so both sizes must be signed together with their roots.
+ *
+ * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`, `MERKLE_PROOF_WRONG_LENGTH`,
+ * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
+ */
+export function verifyConsistency(claim: Consistency): void {
+  const { oldSize, newSize, oldRoot, newRoot, proof } = expectObject(claim, 'claim');
+  expectSizes(oldSize, newSize);
+  expectHash(oldRoot, 'root', 0);
+  expectHash(newRoot, 'root', 1);
+  const path = consistencyPath(oldSize, newSize);
+  expectProof(proof, path.length);
+  const [oldHash, newHash] = consistencyRoots(path, { oldRoot, proof }, nodeHash);
+  if (!equalBytes(oldHash, oldRoot)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size: oldSize });
+  if (!equalBytes(newHash, newRoot)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size: newSize });
+}

@@ -1,0 +1,97 @@
+// The header and the slices of a dispersal, and their codecs. Decoding them needs no curve arithmetic.
+
+import { bytes, type Codec, fixed, list, struct, varint } from '../encoding/encoding.js';
+import { scalar } from '../groups/scalar-codec.js';
+import { hash } from '../hashes/hash.js';
+import { HASH_LENGTH } from '../merkle/layers.js';
+import { MAX_CODED, MAX_FRAGMENTS } from './fragments.js';
+
+/** The length of the Poly1305 authentication tag that encryption adds, in bytes. */
+export const TAG_LENGTH = 16;
+
+/**
+ * The public description of a dispersal, which the dealer signs. It is untrusted until
+ * `Dispersal.accept` passes.
+ */
+export interface DispersalHeader {
+  /** The number of receivers. */
+  readonly n: number;
+  /** The number of fragments that reconstruct the ciphertext. */
+  readonly k: number;
+  /** The length of the payload, in bytes. */
+  readonly length: number;
+  /** RFC 6962 root over the n fragments, 32 bytes. */
+  readonly fragmentRoot: Uint8Array;
+  /** The Feldman commitments to the sharing of the encryption key: f + 1 encoded points. */
+  readonly keyCommitments: readonly Uint8Array[];
+}
+
+/**
+ * One receiver's part of a dispersal: a fragment and a key share. The share is secret until it is released.
+ */
+export interface Slice {
+  /** The receiver's index, from 0. Its share is at x = index + 1. */
+  readonly index: number;
+  /** A fragment of the ciphertext, `Dispersal.fragmentLength` bytes. */
+  readonly fragment: Uint8Array;
+  /** The audit path of the fragment. */
+  readonly proof: readonly Uint8Array[];
+  /** The share of the key. */
+  readonly share: bigint;
+}
+
+/**
+ * A slice with its fragment replaced by a digest. The dealer signs this form, whose size is independent of
+ * the payload.
+ */
+export interface SliceDigest extends Pick<Slice, 'index' | 'proof' | 'share'> {
+  /** The length of the fragment, in bytes. */
+  readonly length: number;
+  /** Hash of the fragment, 32 bytes. */
+  readonly digest: Uint8Array;
+}
+
+/** The canonical codec for a header. It does not validate the points; `Dispersal.accept` does. */
+export const headerCodec: Codec<DispersalHeader> = struct<DispersalHeader>({
+  n: varint,
+  k: varint,
+  length: varint,
+  fragmentRoot: fixed(HASH_LENGTH, 'fragment root'),
+  keyCommitments: list(fixed(32, 'commitment'), MAX_FRAGMENTS, 'commitments'),
+});
+
+/** The codec for an audit path in a tree of at most {@link MAX_FRAGMENTS} leaves. */
+const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof');
+
+/** Returns the canonical codec for slices whose fragment has at most `maxFragment` bytes. */
+export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>
+  struct<Slice>({
+    index: varint,
+    fragment: bytes(maxFragment, 'fragment'),
+    proof: proofCodec,
+    share: scalar,
+  });
+
+/** The canonical codec for a {@link SliceDigest}. */
+export const sliceDigestCodec: Codec<SliceDigest> = struct<SliceDigest>({
+  index: varint,
+  length: varint,
+  digest: fixed(HASH_LENGTH, 'fragment digest'),
+  proof: proofCodec,
+  share: scalar,
+});
+
+/** The canonical codec for a slice of any size that the erasure code supports. */
+export const sliceCodec: Codec<Slice> = sliceCodecOf(MAX_CODED);
+
+/** Hashes a fragment. Evidence against a dealer carries this digest instead of the fragment. */
+export const fragmentDigest = (fragment: Uint8Array): Uint8Array => hash('fragment', fragment);
+
+/** Replaces a slice's fragment with its digest. */
+export const digestSlice = ({ index, fragment, proof, share }: Slice): SliceDigest => ({
+  index,
+  length: fragment.length,
+  digest: fragmentDigest(fragment),
+  proof,
+  share,
+});
