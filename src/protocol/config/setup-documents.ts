@@ -14,7 +14,7 @@ import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from 
 import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
-import type { ManifestSignature, SetupKeys } from './setup.js';
+import { type ManifestSignature, type SetupKeys, setupError } from './setup.js';
 
 /** The `format` of each document that banks exchange during setup. */
 export const SETUP_FORMATS = {
@@ -23,13 +23,6 @@ export const SETUP_FORMATS = {
   reveal: 'concordat-reveal',
   signature: 'concordat-signature',
 } as const;
-
-/** The error for a setup document that is malformed. */
-export type SetupDocumentError = {
-  readonly code: 'SETUP_DOCUMENT_MALFORMED';
-  /** A description of the problem. */
-  readonly reason: string;
-};
 
 /** A parsed setup document, as {@link readSetupDocument} returns it. */
 export type SetupDocument =
@@ -186,7 +179,7 @@ export const inHex = (value: object): object =>
  * matches its stated digest. Keys, shares and signatures are verified by the functions that use them.
  *
  * @param json parsed JSON of any shape
- * @throws {@link SetupDocumentError}
+ * @throws `SETUP_DOCUMENT_MALFORMED`
  */
 export function readSetupDocument(json: unknown): SetupDocument {
   const format = typeof json === 'object' && json !== null && 'format' in json ? json.format : undefined;
@@ -208,6 +201,23 @@ export function readSetupDocument(json: unknown): SetupDocument {
     default:
       return malformed(`"format" is none of ${Object.values(SETUP_FORMATS).join(', ')}`);
   }
+}
+
+/**
+ * Parses the documents of one round of setup.
+ * @throws `SETUP_DOCUMENT_MALFORMED`, also for a document of another round
+ */
+export function readSetupRound<K extends SetupDocument['kind']>(
+  kind: K,
+  documents: readonly unknown[],
+): Extract<SetupDocument, { kind: K }>[] {
+  if (!Array.isArray(documents)) malformed(`expected a list with the ${kind} document of each bank`);
+  return documents.map((json, i) => {
+    const document = readSetupDocument(json);
+    if (document.kind !== kind)
+      malformed(`document ${i} is a ${document.kind} document, but this round needs ${kind} documents`);
+    return document as Extract<SetupDocument, { kind: K }>;
+  });
 }
 
 function readProposal(json: unknown): ManifestProposal {
@@ -252,5 +262,5 @@ function checked<S extends v.GenericSchema>(shape: S, json: unknown): v.InferOut
 }
 
 function malformed(reason: string): never {
-  throw new ConcordatError<SetupDocumentError>({ code: 'SETUP_DOCUMENT_MALFORMED', reason }, reason);
+  return setupError({ code: 'SETUP_DOCUMENT_MALFORMED', reason }, reason);
 }

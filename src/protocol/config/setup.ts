@@ -41,13 +41,18 @@ import { defaultProfile, oprfLimitsFor, profileError, profileFault } from './pro
 import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
 
-/** The reasons why setup can fail. Most name the bank at fault. */
+/**
+ * The details of the errors that creating a manifest throws. Most name the bank at fault.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
 export type SetupError =
   /** The proof terms are invalid. */
   | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
   /** Only some banks have a post-quantum key, or the keys use different schemes, or two are equal. */
   | { readonly code: 'SETUP_POST_QUANTUM_INVALID'; readonly reason: string }
-  /** The key `what` is invalid. `cause` is an error code for `bls`, and otherwise a `KeyFault`. */
+  /** The key `what` is invalid. `cause` names the defect. */
   | {
       readonly code: 'SETUP_KEY_INVALID';
       readonly bank: string;
@@ -63,7 +68,15 @@ export type SetupError =
       readonly other: string;
       readonly what: string;
     }
-  /** The proposal has no bank of this name. */
+  /** A step of `ManifestSetup` was called before the one that it needs. */
+  | { readonly code: 'SETUP_OUT_OF_ORDER'; readonly step: string; readonly needed: string }
+  /** A document is malformed, or belongs to another round. */
+  | { readonly code: 'SETUP_DOCUMENT_MALFORMED'; readonly reason: string }
+  /** These banks have not sent their keys. */
+  | { readonly code: 'SETUP_KEYS_MISSING'; readonly banks: readonly string[] }
+  /** No bank of the manifest has the given secret keys. */
+  | { readonly code: 'SETUP_SIGNER_UNKNOWN' }
+  /** The consortium has no bank of this name. */
   | { readonly code: 'SETUP_BANK_UNKNOWN'; readonly bank: string }
   /** The bank's published keys, its entry in the proposal and its secrets do not match. */
   | { readonly code: 'SETUP_KEYS_CHANGED'; readonly bank: string }
@@ -120,51 +133,21 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
  * a bad key is found early. The order of `banks` does not matter.
  *
- * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
- * docs/guides/oprf-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
+ * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank.
+ * Show each bank the `privacyNotice` of the proposal before it signs.
  *
  * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
  * `ProfileError`, or {@link DkgError}
- * @example
- * ```ts
- * import { bls, keys } from 'concordat/crypto';
- * import { defineSchema } from 'concordat/data';
- * import * as protocol from 'concordat/protocol';
- *
- * const schema = defineSchema({
- *   name: 'accounts',
- *   version: 1,
- *   absence: 'abstain',
- *   key: ['account'],
- *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
- * });
- * const suite = protocol.defaultSuite(await bls.loadBls());
- * const random = () => crypto.getRandomValues(new Uint8Array(32));
- * const joining = ['north', 'south', 'east', 'west'].map((id) => {
- *   const secrets = keys.deriveSecrets(keys.generateMnemonic(random())); // each bank alone, on a machine of its own
- *   return { secrets, published: protocol.setupKeys(suite.bls, secrets, id, random()) };
- * });
- * const banks = joining.map(({ published }) => published);
- * const proposal = protocol.proposeManifest({ name: 'accounts', profile: 'shared', faults: 1, schema, banks }, suite.bls);
- *
- * const reveals = joining.map(({ published, secrets }) =>
- *   protocol.revealShare(proposal, published, suite.bls, secrets),
- * );
- * const body = protocol.buildManifestBody(proposal, reveals);
- * const signatures = joining.map(({ secrets }, i) => protocol.signManifest(body, reveals[i]!, secrets, suite));
- * const manifest = protocol.assembleManifest(body, signatures, suite);
- * console.log(manifest.banks.map(({ id }) => id)); // [ 'east', 'north', 'south', 'west' ]
- * ```
  */
 export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
-  const { banks, ...rest } = withDefaults(options);
+  const { banks, ...rest } = withProfileDefaults(options);
   for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
     const owners = new Map<string, string>();
     for (const bank of banks) {
       const value = what === 'id' ? bank.id : toHex(bank[what]);
       const other = owners.get(value);
       if (other !== undefined)
-        refuse(
+        setupError(
           { code: 'SETUP_DUPLICATE', bank: bank.id, other, what },
           `${bank.id} and ${other} have the same ${what}`,
         );
@@ -173,16 +156,16 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
   }
   const cancelling = cancellingKeys(banks);
   if (cancelling !== null)
-    refuse(
+    setupError(
       { code: 'SETUP_KEYS_CANCEL', ...cancelling },
       `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
     );
   expectTolerance(banks.length, rest.faults);
   const reason = proofTermsFault({ ...rest, banks, dryRun: false });
-  if (reason) refuse({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
+  if (reason) setupError({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
   const postQuantumProblem = postQuantumFault(banks);
   if (postQuantumProblem)
-    refuse(
+    setupError(
       { code: 'SETUP_POST_QUANTUM_INVALID', reason: postQuantumProblem },
       `proposal refused: ${postQuantumProblem}`,
     );
@@ -216,7 +199,7 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
 }
 
 /** Applies the defaults of the profile, and refuses terms that do not fit it. */
-function withDefaults({
+export function withProfileDefaults({
   schema = NO_TABLE,
   profile = defaultProfile(schema),
   records,
@@ -256,14 +239,14 @@ function expectValidKeys(bank: ProposedBank, bls: Bls): void {
   for (const what of ['identity', 'vrf', 'x25519'] as const) {
     const cause = keyFault(bank, what);
     if (cause !== null)
-      refuse(
+      setupError(
         { code: 'SETUP_KEY_INVALID', bank: bank.id, what, cause },
         `the key "${what}" of ${bank.id} is refused: ${cause}`,
       );
   }
   const refusal = refusalOf(() => bls.proveKey(bank.bls, bank.possession));
   if (refusal)
-    refuse(
+    setupError(
       { code: 'SETUP_KEY_INVALID', bank: bank.id, what: 'bls', cause: refusal.code },
       `the BLS key of ${bank.id} is refused: ${refusal.message}`,
     );
@@ -290,7 +273,7 @@ export function revealShare(
 ): GenesisReveal {
   const entry = entryOf(proposal, keys.id);
   const own = setupKeys(bls, secrets, keys.id, keys.genesisNonce);
-  const changed = (message: string) => refuse({ code: 'SETUP_KEYS_CHANGED', bank: keys.id }, message);
+  const changed = (message: string) => setupError({ code: 'SETUP_KEYS_CHANGED', bank: keys.id }, message);
   for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
     if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
       changed(`the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`);
@@ -326,14 +309,14 @@ export function buildManifestBody(
   for (const reveal of reveals) {
     const entry = entryOf(proposal, reveal.id);
     if (!equalBytes(reveal.proposal, digest))
-      refuse(
+      setupError(
         { code: 'SETUP_OTHER_PROPOSAL', bank: reveal.id },
         `${reveal.id} revealed its share for another proposal`,
       );
     // A bank that could reveal either of two shares could choose the seed after seeing the other banks'
     // shares.
     if (!equalBytes(genesisCommitment(reveal.id, reveal.genesisShare), entry.genesisCommitment))
-      refuse(
+      setupError(
         { code: 'SETUP_SHARE_MISMATCH', bank: reveal.id },
         `the share of ${reveal.id} is not the one it committed to`,
       );
@@ -341,7 +324,7 @@ export function buildManifestBody(
   }
   const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet from ${missing.join(', ')}`);
+    setupError({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet from ${missing.join(', ')}`);
   const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
     ...bank,
     genesisShare: shares.get(bank.id)!,
@@ -380,13 +363,13 @@ export function signManifest(
 ): ManifestSignature {
   const entry = entryOf(body, own.id);
   if (!equalBytes(entry.genesisShare, own.genesisShare))
-    refuse({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
+    setupError({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
   if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
     dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this OPRF key`);
   const consortiumId = manifestDigest(body);
   const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
   if (!suite.identity.verify(entry.identity, consortiumId, signature))
-    refuse({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
+    setupError({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
   return { id: own.id, consortiumId, signature };
 }
 
@@ -405,14 +388,14 @@ export function assembleManifest(
   for (const { id, consortiumId: signed, signature } of signatures) {
     const { identity } = entryOf(body, id);
     if (!equalBytes(signed, consortiumId))
-      refuse({ code: 'SETUP_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
+      setupError({ code: 'SETUP_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
     if (!suite.identity.verify(identity, consortiumId, signature))
-      refuse({ code: 'SETUP_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
+      setupError({ code: 'SETUP_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
     signatureOf.set(id, signature);
   }
   const missing = body.banks.filter(({ id }) => !signatureOf.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse(
+    setupError(
       { code: 'SETUP_SIGNATURE_MISSING', banks: missing },
       `no signature yet from ${missing.join(', ')}`,
     );
@@ -426,10 +409,11 @@ export function assembleManifest(
 function entryOf<B extends ProposedBank>({ banks }: { readonly banks: readonly B[] }, id: string): B {
   return (
     banks.find((bank) => bank.id === id) ??
-    refuse({ code: 'SETUP_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
+    setupError({ code: 'SETUP_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
   );
 }
 
-function refuse(detail: SetupError, message: string): never {
+/** Throws a {@link SetupError}. */
+export function setupError(detail: SetupError, message: string): never {
   throw new ConcordatError<SetupError>(detail, message);
 }

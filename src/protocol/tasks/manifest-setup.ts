@@ -1,0 +1,247 @@
+/**
+ * This folder has the calls of `concordat/protocol` that do one whole task: create a manifest, load one, issue
+ * receipts, check evidence. They load the cryptographic backends and draw randomness themselves, so nothing in the
+ * core imports them.
+ *
+ * This file runs the three rounds of `config/setup.ts` for one bank, in memory.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Manifest, ManifestBody } from '../config/manifest.js';
+import {
+  type GenesisReveal,
+  keySharingOf,
+  type ManifestProposal,
+  proposalDigest,
+} from '../config/manifest-proposal.js';
+import type { Profile, ProtocolParameters } from '../config/parameters.js';
+import { privacyNotice } from '../config/profile.js';
+import { expectTolerance, maxFaults } from '../config/quorum.js';
+import { readRoles } from '../config/role-documents.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  type SetupKeys,
+  setupError,
+  setupKeys,
+  signManifest,
+  withProfileDefaults,
+} from '../config/setup.js';
+import { keysDocument, readSetupRound, revealDocument, signatureDocument } from '../config/setup-documents.js';
+import { freshBytes } from '../local/consortium.js';
+import { createDkgOffer, type DkgContribution, dkgPredecessorOf } from '../oprf/dkg/offer.js';
+import { nextKeyVersion } from '../oprf/dkg/resharing-rules.js';
+import { loadSuite } from '../signing/load-suite.js';
+import type { Suite } from '../signing/suite.js';
+
+/**
+ * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets` and
+ * `predecessor.oprfShare`.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
+export interface ManifestSetupOptions {
+  /** The name of this bank, one of `banks`. */
+  readonly bank: string;
+  /** The secret keys of this bank. */
+  readonly secrets: BankSecrets;
+  /** The name of the consortium. */
+  readonly name: string;
+  /** The names of all banks, in any order. The manifest lists them sorted. */
+  readonly banks: readonly string[];
+  /** The number f of Byzantine banks to tolerate. The default is the most that n ≥ 3f + 1 allows. */
+  readonly faults?: number | undefined;
+  /** The schema of the table. Leave it out if the consortium only replicates operations or takes decisions. */
+  readonly schema?: Schema | undefined;
+  /** The privacy profile. The default is `private`, or `shared` if there is no schema. */
+  readonly profile?: Profile | undefined;
+  /** The number of records of the largest bank. The `private` profile needs it to derive the OPRF budget. */
+  readonly records?: number | undefined;
+  /** The protocol parameters that differ from their defaults. */
+  readonly parameters?: Partial<ProtocolParameters> | undefined;
+  /** The roles that restrict who may submit replicated operations, written as in `consortium.json`. */
+  readonly roles?: readonly object[] | undefined;
+  /**
+   * The manifest in force, if the new one is to replace it, and this bank's share of its OPRF key. A bank that
+   * joins, has new keys or has lost its share leaves `oprfShare` out.
+   */
+  readonly predecessor?:
+    | { readonly manifest: Manifest; readonly oprfShare?: Uint8Array | undefined }
+    | undefined;
+}
+
+/**
+ * One bank's part in creating a consortium's manifest. Setup has three rounds, in each of which every bank sends one
+ * JSON document to all others: its {@link ManifestSetup.keys}, then the result of {@link ManifestSetup.reveal},
+ * then that of {@link ManifestSetup.sign}. No secret key leaves a bank. The rounds are a commit-and-reveal coin toss
+ * for the first order of leaders. Under the `private` profile they also generate the shared OPRF key.
+ *
+ * The documents are public, but the caller must make sure that the `keys` come from the banks that they name.
+ * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics or post-quantum keys, use
+ * `concordat node init`.
+ *
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { keys } from 'concordat/crypto';
+ * import { ManifestSetup } from 'concordat/protocol';
+ *
+ * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
+ * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema, records: 100_000 };
+ *
+ * // One process plays all four banks here. Real banks each run one setup, and send each other the documents.
+ * const newSecrets = () => keys.deriveSecrets(keys.generateMnemonic(crypto.getRandomValues(new Uint8Array(32))));
+ * const setups = await Promise.all(terms.banks.map((bank) => ManifestSetup.start({ ...terms, bank, secrets: newSecrets() })));
+ * const published = setups.map((setup) => setup.keys);
+ * const reveals = setups.map((setup) => setup.reveal(published));
+ * const signatures = setups.map((setup) => setup.sign(reveals));
+ * const manifest = setups[0]!.finish(signatures);
+ * console.log(manifest.size, manifest.faults, manifest.profile); // 4 1 private
+ * ```
+ * @category Creating a consortium
+ * @experimental
+ */
+export class ManifestSetup {
+  readonly #options: ManifestSetupOptions;
+  readonly #suite: Suite;
+  /** The agreed terms with their defaults, and without any bank's keys. */
+  readonly #terms: ManifestProposal;
+  readonly #keys: SetupKeys;
+  /** The secret inputs to the generation of the OPRF key. Only the `private` profile uses them. */
+  readonly #contribution: DkgContribution;
+  #revealed: { readonly proposal: ManifestProposal; readonly reveal: GenesisReveal } | undefined;
+  #signed: { readonly body: ManifestBody; readonly document: object } | undefined;
+  #oprfShare: Uint8Array | undefined;
+
+  private constructor(options: ManifestSetupOptions, suite: Suite) {
+    const { bank, secrets, name, banks, schema, profile, records, parameters, predecessor } = options;
+    const { faults = maxFaults(banks.length) } = options;
+    if (!banks.includes(bank)) setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
+    expectTolerance(banks.length, faults);
+    this.#options = options;
+    this.#suite = suite;
+    this.#terms = withProfileDefaults({ name, faults, schema, profile, records, parameters, banks: [] });
+    this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };
+    const keyOffer =
+      this.#terms.oprf && createDkgOffer(bank, this.#contribution, this.#predecessor, secrets, suite.identity);
+    this.#keys = { ...setupKeys(suite.bls, secrets, bank, freshBytes()), ...(keyOffer && { keyOffer }) };
+  }
+
+  /**
+   * Starts the setup for one bank.
+   * @throws `SETUP_BANK_UNKNOWN`, `TOO_MANY_FAULTS`, or a `PROFILE_…` code if the terms do not fit the profile
+   */
+  static async start(options: ManifestSetupOptions): Promise<ManifestSetup> {
+    return new ManifestSetup(options, await loadSuite());
+  }
+
+  /** The first document to send: this bank's public keys, and its commitment to a random value. */
+  get keys(): object {
+    return keysDocument(this.#keys);
+  }
+
+  /** Lines of text that say what other members can learn under these terms. Show them to whoever decides to sign. */
+  get privacyNotice(): readonly string[] {
+    return privacyNotice({ ...this.#terms, banks: this.#options.banks });
+  }
+
+  /**
+   * This bank's secret share of the OPRF key, 32 bytes. It exists after {@link ManifestSetup.sign} under the
+   * `private` profile. Store it as safely as the keys, before you send the signature.
+   */
+  get oprfShare(): Uint8Array | undefined {
+    return this.#oprfShare;
+  }
+
+  /**
+   * Checks the keys of all banks, and returns the second document to send. It reveals this bank's random value for
+   * exactly these keys, so a later call with other keys is refused.
+   * @param keys the first document of every bank, this one included, in any order
+   * @throws {@link SetupError}; an `OPRF_KEY_…` code if the banks disagree on the profile or the predecessor
+   */
+  reveal(keys: readonly unknown[]): object {
+    const { bank, secrets } = this.#options;
+    const proposal = this.#propose(readSetupRound('keys', keys).map((document) => document.keys));
+    if (this.#revealed && !equalBytes(this.#revealed.reveal.proposal, proposalDigest(proposal)))
+      setupError(
+        { code: 'SETUP_OTHER_PROPOSAL', bank },
+        `${bank} has already revealed its value for other keys: all banks must start again`,
+      );
+    this.#revealed ??= {
+      proposal,
+      reveal: revealShare(proposal, this.#keys, this.#suite.bls, secrets, this.#contribution),
+    };
+    return revealDocument(this.#revealed.reveal);
+  }
+
+  /**
+   * Checks the reveals of all banks, and returns the third document to send: this bank's signature of the manifest.
+   * A bank signs once, so later calls return the same document.
+   * @param reveals the second document of every bank, in any order
+   * @throws {@link SetupError}, such as `SETUP_OTHER_PROPOSAL` if a bank used other terms or keys; an `OPRF_KEY_…`
+   * code that names a bank whose part of the OPRF key is invalid
+   */
+  sign(reveals: readonly unknown[]): object {
+    if (this.#signed) return this.#signed.document;
+    const { bank, secrets } = this.#options;
+    const { proposal, reveal } = this.#revealed ?? tooEarly('sign', 'reveal');
+    // A bank's first reveal counts, so nobody can replace this bank's own.
+    const all = [reveal, ...readSetupRound('reveal', reveals).map((document) => document.reveal)];
+    const body = buildManifestBody(proposal, all);
+    const index = body.banks.findIndex(({ id }) => id === bank);
+    const share = keySharingOf(proposal, all)?.receive(index, this.#contribution.oneTime);
+    const document = signatureDocument(signManifest(body, reveal, secrets, this.#suite, share));
+    // Together with the public documents, the one-time secret would reveal the share.
+    this.#contribution.oneTime.fill(0);
+    this.#oprfShare = share;
+    this.#signed = { body, document };
+    return document;
+  }
+
+  /**
+   * Checks the signatures of all banks, and returns the manifest. `manifestDocument` turns it into JSON.
+   * @param signatures the third document of every bank, this one included, in any order
+   * @throws {@link SetupError}
+   */
+  finish(signatures: readonly unknown[]): Manifest {
+    const { body } = this.#signed ?? tooEarly('finish', 'sign');
+    const all = readSetupRound('signature', signatures).map((document) => document.signature);
+    return assembleManifest(body, all, this.#suite);
+  }
+
+  get #predecessor() {
+    const { predecessor } = this.#options;
+    return predecessor ? dkgPredecessorOf(predecessor.manifest) : null;
+  }
+
+  #propose(banks: readonly SetupKeys[]): ManifestProposal {
+    const { banks: expected, roles } = this.#options;
+    for (const { id } of banks)
+      if (!expected.includes(id))
+        setupError({ code: 'SETUP_BANK_UNKNOWN', bank: id }, `${id} sent keys, but is not among "banks"`);
+    const missing = expected.filter((name) => !banks.some(({ id }) => id === name));
+    if (missing.length > 0)
+      setupError({ code: 'SETUP_KEYS_MISSING', banks: missing }, `no keys yet from ${missing.join(', ')}`);
+    const { oprf, faults } = this.#terms;
+    const predecessor = this.#predecessor;
+    const version = nextKeyVersion(predecessor ?? undefined, { banks, faults });
+    return proposeManifest(
+      {
+        ...this.#terms,
+        banks,
+        ...(oprf && { oprf: { ...oprf, version, predecessor } }),
+        ...(roles && { roles: readRoles(roles, banks) }),
+      },
+      this.#suite.bls,
+    );
+  }
+}
+
+function tooEarly(step: string, needed: string): never {
+  return setupError({ code: 'SETUP_OUT_OF_ORDER', step, needed }, `call ${needed}() before ${step}()`);
+}

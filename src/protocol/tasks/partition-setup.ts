@@ -1,0 +1,53 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { identity } from '../../crypto/keys/identity.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { type Manifest, manifestDigest } from '../config/manifest.js';
+import { assembleManifest, setupError } from '../config/setup.js';
+import { readSetupRound, signatureDocument } from '../config/setup-documents.js';
+import { partitionBodies } from '../seal/partitions.js';
+import { loadSuite } from '../signing/load-suite.js';
+
+/**
+ * Signs the manifests of all partitions of a table as one bank. They differ from the given manifest only in the
+ * index of the partition, so they need no setup of their own.
+ *
+ * @param manifest the manifest of any one partition
+ * @param secrets the secret keys of one of its banks
+ * @returns one public JSON document for each partition, to pass to {@link assemblePartitions}
+ * @throws `PARTITIONS_MALFORMED` for the manifest of a whole table; `SETUP_SIGNER_UNKNOWN` if no bank has these keys
+ * @category Creating a consortium
+ * @experimental
+ */
+export function signPartitions(manifest: Manifest, secrets: BankSecrets): object[] {
+  const publicKey = secrets.use('identity', (key) => identity.publicKey(key));
+  const { id } =
+    manifest.banks.find((bank) => equalBytes(bank.identity, publicKey)) ??
+    setupError({ code: 'SETUP_SIGNER_UNKNOWN' }, 'no bank of the manifest has these keys');
+  return partitionBodies(manifest).map((body) => {
+    const consortiumId = manifestDigest(body);
+    const signature = secrets.use('identity', (key) => identity.sign(key, consortiumId));
+    return signatureDocument({ id, consortiumId, signature });
+  });
+}
+
+/**
+ * Builds and verifies the manifests of all partitions of a table, in the order of their indices. It needs no secret.
+ *
+ * @param manifest the manifest that the banks passed to {@link signPartitions}
+ * @param signatures the documents that it returned at all banks, as one list in any order
+ * @throws {@link SetupError}; `PARTITIONS_MALFORMED` for the manifest of a whole table
+ * @category Creating a consortium
+ * @experimental
+ */
+export async function assemblePartitions(manifest: Manifest, signatures: readonly unknown[]): Promise<Manifest[]> {
+  const bodies = new Map(partitionBodies(manifest).map((body) => [toHex(manifestDigest(body)), body]));
+  const all = readSetupRound('signature', signatures).map((document) => document.signature);
+  for (const { id, consortiumId } of all)
+    if (!bodies.has(toHex(consortiumId)))
+      setupError({ code: 'SETUP_OTHER_MANIFEST', bank: id }, `${id} signed no partition of this table`);
+  const suite = await loadSuite();
+  return [...bodies].map(([digest, body]) => {
+    const own = all.filter(({ consortiumId }) => toHex(consortiumId) === digest);
+    return assembleManifest(body, own, suite);
+  });
+}
