@@ -28,26 +28,31 @@ import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limi
 import { addressOf, routeOf } from './wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
 
-/** The arguments of the `Bank` constructor. */
+/**
+ * The options of the {@link Bank} constructor.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface BankOptions {
-  /** The verified manifest of the consortium. */
+  /** The manifest of the consortium, from `loadManifest`. */
   readonly manifest: Manifest;
-  /** This bank's index in the manifest. */
+  /** This bank's index in the manifest: `manifest.indexOf(name)`. */
   readonly index: number;
   /** The bank's secret keys. The manifest lists the matching public keys. */
   readonly secrets: BankSecrets;
-  /** The cryptographic backends. */
+  /** The cryptographic backends, from `loadSuite`. */
   readonly suite: Suite;
   /**
-   * The write-ahead log from before a restart, oldest entry first. The bank signs nothing that contradicts it.
+   * The write-ahead log from before a restart: every entry of `persist`, oldest first. The bank signs nothing that
+   * contradicts it. Leave it out only at the very first start. If it is lost, pass `recoveryLog`.
    */
   readonly log?: readonly Uint8Array[];
-  /** The chain state to resume from after a restart. Defaults to the state of epoch 0. */
+  /** The value of {@link Bank.chain} that the host stored last. The default is the state of epoch 0. */
   readonly chain?: ChainState;
   /**
-   * A nonce of 16 bytes from a cryptographic source, new at every start. It lets the bank tell fresh history
-   * responses from replayed ones, which it needs in order to recover when its log turns out to lack something
-   * that it signed.
+   * A nonce of 16 bytes from a cryptographic source, new at every start. With it the bank tells fresh answers of
+   * other banks from replayed ones. Without it, the bank cannot recover from a lost or outdated log.
    */
   readonly incarnation?: Uint8Array;
   /**
@@ -71,36 +76,44 @@ interface DecodedMessage {
 }
 
 /**
- * One bank: the protocol as a deterministic state machine without clock, network, disk or randomness.
+ * One bank's side of the protocol, as a deterministic state machine without clock, network, disk or randomness.
  *
- * The host passes each event to {@link Bank.step} and carries out the returned effects in order: first
- * `persist`, durably; then `send`; then `timers`. The same inputs in the same order give the same effects,
- * byte for byte. A message may contain arbitrary bytes: an invalid one is reported as `refused`.
+ * The program that drives it is its host. The host passes each event to {@link Bank.step}, and carries out the
+ * returned effects in order: first `persist`, durably; then `send`; then `timers`. The same inputs in the same order
+ * give the same effects, byte for byte. The links between banks must be authenticated and confidential, because the
+ * bank trusts `from` and does not encrypt the records that it sends.
  *
- * The host must provide authenticated and confidential links between banks. The bank trusts `from`, and
- * does not encrypt the records that it sends.
+ * A host of your own supports the `shared` profile without proofs. It takes no part in the start barrier, so it
+ * cannot run with banks that use `concordat node`. For those cases, use `openBank` of `concordat/node`.
  *
  * @example
  * ```ts
- * import { bls } from 'concordat/crypto';
- * import { Dataset, defineSchema } from 'concordat/data';
- * import { Bank, defaultSuite } from 'concordat/protocol';
- * import { createConsortium, Random } from 'concordat/sim';
+ * import { Bank, Dataset, defineSchema } from 'concordat';
+ * import { type Input, loadSuite, reconcileOutcome } from 'concordat/protocol';
+ * import { createTestConsortium } from 'concordat/sim';
  *
- * const schema = defineSchema({
- *   name: 'accounts', version: 1, absence: 'abstain', key: ['account'],
- *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
- * });
- * const suite = defaultSuite(await bls.loadBls());
- * const ids = ['north', 'south', 'east', 'west'];
- * const consortium = { name: 'example', ids, faults: 1, schema, suite, random: new Random(1) };
- * const { manifest, secrets } = createConsortium(consortium); // a dry run: real banks keep their secrets apart
- * const bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite });
- * const dataset = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
- * const { persist, send, timers, output } = bank.step({ type: 'start', dataset });
- * console.log(output); // [ { type: 'view', epoch: 0, view: 0 } ]
- * console.log(persist.length, send.length, timers.length); // 0 0 3
+ * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
+ * const { manifest, secrets } = await createTestConsortium({ banks: ['north', 'south', 'east', 'west'], schema });
+ * const suite = await loadSuite();
+ * const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
+ *
+ * // This host loses no message and never restarts, so it can ignore `timers` and `persist`.
+ * const dataset = Dataset.fromObjects(schema, [{ id: 1 }, { id: 2 }]);
+ * const queue = banks.map((_, index): [number, Input] => [index, { type: 'start', dataset }]);
+ * const unanimousKeys: number[] = [];
+ * for (const [index, input] of queue) {
+ *   const { send, output } = banks[index]!.step(input);
+ *   for (const { to, bytes } of send) queue.push([to, { type: 'message', from: index, bytes }]);
+ *   for (const event of output) {
+ *     if (event.type === 'sealed') unanimousKeys.push(event.seal.totals.unanimous);
+ *     if (event.type === 'reconcile')
+ *       queue.push([index, { type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request) }]);
+ *   }
+ * }
+ * console.log(unanimousKeys); // [ 2, 2, 2, 2 ]
  * ```
+ * @category Hosting a bank
+ * @stable
  */
 export class Bank {
   readonly #outbox = new Outbox();
@@ -120,7 +133,10 @@ export class Bank {
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
 
-  /** @throws `BankError`, or an encoding error when `log` is damaged */
+  /**
+   * Creates a bank, or restores one from its log and chain state. It does nothing until its first input.
+   * @throws an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a `recoveryLog` and `incarnation` is missing
+   */
   constructor(private readonly options: BankOptions) {
     const { manifest, index, secrets, suite } = options;
     this.#sender = new MessageSender(manifest.size, index, this.#outbox);
@@ -168,31 +184,34 @@ export class Bank {
     return this.options.index;
   }
 
-  /** The chain state of the current epoch, or of the next one to start. */
+  /**
+   * The chain state of the current epoch, or of the next one to start. Store it with `encodeChain` whenever its
+   * `epoch` changes, before you send the messages of that step.
+   */
   get chain(): ChainState {
     return this.#chain;
   }
 
-  /** The run whose records the bank is using in the current epoch; 0 before the epoch starts. */
+  /** @internal The run whose records the bank is using in the current epoch; 0 before the epoch starts. */
   get run(): number {
     return this.#epoch?.runs.active.own.run ?? 0;
   }
 
-  /** The runs of the first unsealed epoch for which this bank has signed a commitment: about one for each view. */
+  /** @internal The runs of the first unsealed epoch for which this bank has signed a commitment: about one for each view. */
   get committedRuns(): readonly number[] {
     return this.#wal.committedRuns(this.next.epoch);
   }
 
   /**
-   * The runs of the first unsealed epoch whose records the host must keep, because a `records-request` output
-   * may name them: those that the bank has committed to or may still commit to.
+   * The runs of the first unsealed epoch whose records the host must keep, because a `records-request` output may
+   * ask for them. A host that never names a `run` can ignore it.
    */
   get neededRuns(): readonly number[] {
     const loaded = this.#epoch && !this.#epoch.finished ? this.#epoch.runs.loaded : [];
     return [...new Set([...this.committedRuns, ...loaded])];
   }
 
-  /** Returns the complete draft with this digest, if the bank has stored it in the current epoch. */
+  /** @internal Returns the complete draft with this digest, if the bank has stored it in the current epoch. */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
   }
@@ -208,7 +227,7 @@ export class Bank {
   }
 
   /**
-   * Returns how many bytes from `bank` are buffered and not yet verified: at most 2^25, not counting a
+   * @internal Returns how many bytes from `bank` are buffered and not yet verified: at most 2^25, not counting a
    * leader's proposals.
    */
   unverifiedBytes(bank: number): number {

@@ -1,20 +1,29 @@
 /**
- * Reads a bank's records from files and databases. Sources are streamed, and a value is either read exactly
- * or refused.
+ * Reads a bank's records from files and databases into a `Dataset`. A value is either read exactly or refused.
  *
- * A reader turns one format into a {@link Source}: a header and batches of text cells. {@link readSource} then
- * parses the cells under a schema and a {@link Dialect}. In a browser bundle, this entry has only `readCsv`,
- * the dialects and the schemas for bank statements.
+ * {@link openSource} opens a file or a table, and {@link readSource} parses its cells under a schema. In a browser
+ * bundle, this entry has only {@link readCsv}, {@link defineDialect} and {@link statementSchema}.
  *
- * @packageDocumentation
+ * @module concordat/sources
+ *
+ * @categoryDescription Reading
+ * Open a file or a database table, and read it into a dataset.
+ *
+ * @categoryDescription Formats
+ * Describe how one bank writes its numbers, dates and columns, or use a schema for bank statements.
+ *
+ * @categoryDescription Errors
+ * Find out why a source, or one of its rows, was refused.
  */
 
 // To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts`. A binary format also gets a
 // `decoder.ts`, which runs in the process that `sandbox/main.ts` defines.
-export * from './browser.js';
-
+export { type Dialect, defineDialect } from './dialects/dialect.js';
 export { openSource } from './open.js';
-export { openCamt053, openMt940 } from './readers/bank-statements/open.js';
-export { openCsv } from './readers/csv/open.js';
-export { type ReadSourceOptions, readSource, type Source, type SourceOptions } from './source.js';
+export { statementSchema } from './readers/bank-statements/schemas.js';
+export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';
+export { readSource, type Source, type SourceOptions } from './source.js';
 export type { SourceError } from './source-error.js';
+export type { SourceRow } from './table/source-row.js';
+export type { TableError } from './table/table-error.js';
+export type { ReadTable } from './table/table-loader.js';

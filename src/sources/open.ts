@@ -8,6 +8,7 @@ import { openParquet } from './readers/parquet/open.js';
 import { openPostgres } from './readers/postgres/open.js';
 import { openXlsx } from './readers/xlsx/open.js';
 import type { Source, SourceOptions } from './source.js';
+import { sourceError } from './source-error.js';
 
 type Opener = (path: string, options: SourceOptions) => Promise<Source>;
 
@@ -19,28 +20,41 @@ const BINARY_READERS: Readonly<Record<string, Opener>> = {
   '.duckdb': openDuckdb,
 };
 
-/** The readers of text formats, by lower-case file extension. */
-const TEXT_READERS: Readonly<Record<string, Opener>> = {
-  '.csv': openCsv,
-  '.xml': openCamt053,
-  '.sta': openMt940,
-  '.mt940': openMt940,
-  '.940': openMt940,
+type TextFormat = NonNullable<SourceOptions['format']>;
+
+const TEXT_READERS: Readonly<Record<TextFormat, Opener>> = { csv: openCsv, mt940: openMt940, camt053: openCamt053 };
+
+/** The text formats other than CSV, by lower-case file extension. */
+const TEXT_FORMATS: Readonly<Record<string, TextFormat>> = {
+  '.xml': 'camt053',
+  '.sta': 'mt940',
+  '.mt940': 'mt940',
+  '.940': 'mt940',
 };
 
 /**
- * Opens a source by its name or URL. The file extension selects the reader, never the content, and a file
- * with an unknown extension is read as CSV.
+ * Opens a file or a database table, for {@link readSource}. The extension selects the reader, never the content:
+ * `.xlsx`, `.xlsm`, `.parquet`, `.duckdb`, `.xml` for camt.053 statements, and `.sta`, `.mt940` or `.940` for MT940
+ * statements. Any other file is read as CSV, unless `options.format` names another format.
+ *
  * @param name a file path, `data.xlsx#Sheet`, `data.duckdb#table`, `postgres://user@host/database#table`, or
  * a `NAME.source.json` file that gives one of these as `from` along with options. Options in the name take
  * precedence over `options`.
- * @throws `SourceError`, `TableError`
+ * @throws {@link SourceError}, {@link TableError}, or a `SOURCE_STATEMENT_…` code for bank statements that are
+ * malformed or do not add up
+ * @category Reading
+ * @experimental
  */
 export async function openSource(name: string, options: SourceOptions = {}): Promise<Source> {
   const { from, options: named } = locate(name);
   const all = { ...options, ...named };
   const ending = extname(from).toLowerCase();
   const open = isUrl(from) ? openPostgres : BINARY_READERS[ending];
-  if (!open) expectSupportedOptions(name, all, 'layout');
-  return { ...(await (open ?? TEXT_READERS[ending] ?? openCsv)(from, all)), name };
+  if (open && all.format) sourceError('SOURCE_INVALID', name, '"format" applies only to text files');
+  if (open) return { ...(await open(from, all)), name };
+  expectSupportedOptions(name, all, 'layout');
+  const format = all.format ?? TEXT_FORMATS[ending] ?? 'csv';
+  if (!Object.hasOwn(TEXT_READERS, format))
+    sourceError('SOURCE_INVALID', name, `"format" is none of ${Object.keys(TEXT_READERS).join(', ')}`);
+  return { ...(await TEXT_READERS[format](from, all)), name };
 }

@@ -1,6 +1,11 @@
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
-/** The reason why a source could not be opened or read to its end. */
+/**
+ * The details of the error for a source that could not be opened, or read to its end.
+ *
+ * @category Errors
+ * @experimental
+ */
 export type SourceError = {
   /**
    * The kind of failure.

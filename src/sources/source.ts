@@ -4,8 +4,11 @@ import type { SourceRow, TableInfo } from './table/source-row.js';
 import { type ReadTable, TableLoader } from './table/table-loader.js';
 
 /**
- * An open table that can be read once. The caller must close it, or pass it to {@link readSource}, which
- * does.
+ * An open table that can be read once: a header and batches of text cells. The caller must close it, or pass it to
+ * {@link readSource}, which does. Implement it to read from another database.
+ *
+ * @category Reading
+ * @experimental
  */
 export interface Source extends TableInfo {
   /** The dialect of the cells; the plain dialect by default. */
@@ -21,8 +24,15 @@ export interface Source extends TableInfo {
   close(): Promise<void>;
 }
 
-/** The options for opening a source. */
+/**
+ * The options for opening a source.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface SourceOptions {
+  /** The format of a text file whose extension does not tell it. Only `openSource` uses it. */
+  readonly format?: 'csv' | 'mt940' | 'camt053' | undefined;
   /** The dialect of the source; the plain dialect by default. */
   readonly dialect?: Dialect | undefined;
   /** The schema with which the source will be read. It lets errors suggest dialect settings. */
@@ -55,12 +65,6 @@ export interface SourceOptions {
   readonly memoryMiB?: number | undefined;
 }
 
-/** The options of {@link readSource}. */
-export interface ReadSourceOptions {
-  /** Whether to skip and list bad rows instead of failing at the first one; false by default. */
-  readonly skipBadRows?: boolean;
-}
-
 /**
  * The default number of rows in a batch. It is small so that rows are short-lived, which makes their garbage
  * collection cheap.
@@ -68,15 +72,34 @@ export interface ReadSourceOptions {
 export const BATCH_ROWS = 1024;
 
 /**
- * Reads a source into a dataset, with the same rules for headers, cells and keys as `readCsv`. It always
- * closes the source.
- * @throws `SourceError`, `DialectError`, or `TableError`, whose codes start with `CSV_` for every kind of
- * source
+ * Reads a source into a dataset, and always closes the source. Headers, cells and keys follow the rules that
+ * {@link readCsv} describes.
+ *
+ * @param options `skipBadRows` lists bad rows in the result, instead of failing at the first one
+ * @throws {@link SourceError}; {@link TableError}, whose codes start with `CSV_` for every kind of source;
+ * `DIALECT_INVALID` if the dialect names an unknown field
+ * @example
+ * ```ts
+ * import { writeFile } from 'node:fs/promises';
+ * import { defineSchema } from 'concordat';
+ * import { openSource, readSource } from 'concordat/sources';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * await writeFile('accounts.csv', 'id,balance\n1,12.5\n2,oops\n');
+ * const { dataset, badRows } = await readSource(schema, await openSource('accounts.csv'), { skipBadRows: true });
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
+ * console.log(badRows[0]?.line, badRows[0]?.column); // 3 balance
+ * ```
+ * @category Reading
+ * @experimental
  */
 export async function readSource(
   schema: Schema,
   source: Source,
-  options: ReadSourceOptions = {},
+  options: { readonly skipBadRows?: boolean } = {},
 ): Promise<ReadTable> {
   try {
     const table = new TableLoader(

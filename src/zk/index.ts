@@ -1,23 +1,16 @@
 /**
- * The Groth16 prover for proofs of statistics, and the trusted-setup ceremony that generates its keys. Both
- * need Node and the optional packages `snarkjs` and `circom2`, which run in child processes. Verification
- * needs none of these: see `proofs` in `concordat/crypto`.
+ * The Groth16 prover, which a bank needs if its manifest requires proofs of statistics. It needs Node.js and the
+ * optional packages `snarkjs` and `circom2`, which run in child processes. Verifying needs none of these. The
+ * command `concordat ceremony` generates the proving key.
  *
- * @packageDocumentation
+ * @module concordat/zk
+ *
+ * @categoryDescription Proving
+ * Load a proving key, and give the prover to a bank or to a simulation.
+ *
+ * @categoryDescription Errors
+ * Find out why the prover could not be opened, or failed.
  */
 
-export {
-  type CeremonyBank,
-  type CeremonyPhase,
-  type CeremonyStatus,
-  type CeremonyTerms,
-  type Contributor,
-  contribute,
-  finishPhase,
-  startCeremony,
-  verifyCeremony,
-} from './ceremony/ceremony.js';
-export type { CeremonyOptions } from './ceremony/options.js';
-export type { CeremonyError } from './ceremony/transcript.js';
 export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
 export type { ZkError } from './tools/zk-error.js';

@@ -13,7 +13,8 @@ import {
   type Transcript,
   validateTranscript,
 } from '../../src/zk/ceremony/transcript.js';
-import { type Contributor, contribute, openProver } from '../../src/zk/index.js';
+import { type Contributor, contribute } from '../../src/zk/ceremony/ceremony.js';
+import { openProver } from '../../src/zk/prover/prover.js';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
 import {
   digestOf,

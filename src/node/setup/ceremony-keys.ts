@@ -25,7 +25,7 @@ export async function ceremonyKeys(
   banks: readonly ProposedBank[],
   progress?: CeremonyProgress,
 ): Promise<ProofKeys> {
-  const { verifyCeremony } = await import('../../zk/index.js');
+  const { verifyCeremony } = await import('../../zk/ceremony/ceremony.js');
   const { key, practice, circuit, head, phases } = await verifyCeremony(
     { folder, progress: (text) => progress?.show(text) },
     banks,

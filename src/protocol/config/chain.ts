@@ -1,6 +1,8 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
+  decode,
+  encode,
   fixed,
   list,
   struct,
@@ -14,24 +16,27 @@ import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
 
 /**
- * The state that one epoch hands to the next: its link in the chain, its seed and its order of leaders. Every
- * honest bank computes the same state from the same seals.
+ * A bank's position in the chain of sealed epochs. Every honest bank computes the same state from the same seals.
+ * A host stores it with {@link encodeChain} and passes it to the bank after a restart.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export interface ChainState {
   /** The number of the epoch, from 0. */
   readonly epoch: number;
   /** The hash of the previous epoch's number, value and result root; the consortium's id in epoch 0. */
   readonly parent: Uint8Array;
-  /** The seed of this epoch, 32 bytes. It orders the leaders, and is the input of their VRF proofs. */
+  /** @internal The seed of this epoch, 32 bytes. It orders the leaders, and is the input of their VRF proofs. */
   readonly seed: Uint8Array;
   /** The bank indices in the order in which they lead. */
   readonly schedule: readonly number[];
   /**
-   * The number of records by which each bank's disclosure rate limit is lowered in this epoch. A bank is
+   * @internal The number of records by which each bank's disclosure rate limit is lowered in this epoch. A bank is
    * penalised for record versions that it claimed to hold in earlier epochs and then failed to disclose.
    */
   readonly disclosurePenalties: readonly number[];
-  /** The last sealed version of the override set, if any. No earlier version can apply again. */
+  /** @internal The last sealed version of the override set, if any. No earlier version can apply again. */
   readonly overrides?: OverrideSetId;
 }
 
@@ -57,6 +62,27 @@ export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'ove
     disclosurePenalties: list(u53, MAX_BANKS, 'owed'),
   }),
 );
+
+/**
+ * Encodes a chain state for the host to store.
+ *
+ * @category Hosting a bank
+ * @experimental
+ */
+export function encodeChain(chain: ChainState): Uint8Array {
+  return encode(chainCodec, chain);
+}
+
+/**
+ * Decodes the result of {@link encodeChain}. The state is not verified, so read it only from your own storage.
+ *
+ * @throws an `ENCODING_…` code
+ * @category Hosting a bank
+ * @experimental
+ */
+export function decodeChain(bytes: Uint8Array): ChainState {
+  return decode(chainCodec, bytes);
+}
 
 /**
  * The strict codec of a host's checkpoints. There are at most 106: two for each of the 53 bits of an epoch

@@ -70,15 +70,18 @@ export type ManifestError =
 /** The names of a bank's keys on curve25519. */
 export type EdwardsKeyName = 'identity' | 'vrf' | 'x25519';
 
-/** One bank's entry in a manifest. */
+/**
+ * One bank's name and public keys in a manifest.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export interface BankEntry extends BankPublicKeys {
   /** The bank's name, unique in the consortium, 1 to 64 bytes. */
   readonly id: string;
-  /**
-   * The commitment to the bank's share of the genesis seed, 32 bytes. It is made before any share is known.
-   */
+  /** @internal The commitment to the bank's share of the genesis seed, 32 bytes. It is made before any share is known. */
   readonly genesisCommitment: Uint8Array;
-  /** The share itself, 32 bytes. It is revealed once all commitments are fixed. */
+  /** @internal The share itself, 32 bytes. It is revealed once all commitments are fixed. */
   readonly genesisShare: Uint8Array;
   /** The bank's key for co-signing seals. Either all banks have one or none has. */
   readonly postQuantum?: PostQuantumKey | undefined;
@@ -177,9 +180,12 @@ export function manifestDigest(body: ManifestBody): Uint8Array {
 }
 
 /**
- * A verified manifest: the banks of a consortium and the configuration that they agreed on. It can be created
- * only by {@link Manifest.assemble} or {@link Manifest.decode}, which check every proof of possession,
- * genesis share and signature.
+ * The configuration of a consortium, signed by all its banks: their names and public keys, the number f of Byzantine
+ * banks to tolerate, the schema and the parameters. Every instance has been verified. Get one from
+ * {@link loadManifest} or {@link ManifestSetup}, and store it with {@link manifestDocument}.
+ *
+ * @category Manifests and seals
+ * @stable
  */
 export class Manifest {
   /** n, the number of banks. */
@@ -188,21 +194,21 @@ export class Manifest {
   readonly faults: number;
   /** The size of a quorum: q = ⌈(n + f + 1)/2⌉. */
   readonly quorum: number;
-  /** The number of banks that are asked to sign the result: 3f + 1. */
+  /** @internal The number of banks that are asked to sign the result: 3f + 1. */
   readonly executors: number;
-  /** The number of result votes in a seal: 2f + 1. */
+  /** @internal The number of result votes in a seal: 2f + 1. */
   readonly sealQuorum: number;
   /** The SHA-256 digest of the signed body. Every signed statement includes it. */
   readonly consortiumId: Uint8Array;
-  /** The seed of epoch 0, derived from all banks' shares. */
+  /** @internal The seed of epoch 0, derived from all banks' shares. */
   readonly genesisSeed: Uint8Array;
 
   private constructor(
-    /** The contents that the banks signed. */
+    /** @internal The contents that the banks signed. */
     readonly body: ManifestBody,
-    /** Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
+    /** @internal Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
     readonly signatures: readonly Uint8Array[],
-    /** The banks' BLS keys, each with a verified proof of possession. */
+    /** @internal The banks' BLS keys, each with a verified proof of possession. */
     readonly keys: readonly ProvenKey[],
   ) {
     this.size = body.banks.length;
@@ -212,6 +218,11 @@ export class Manifest {
     this.sealQuorum = sealQuorum(this.faults);
     this.consortiumId = manifestDigest(body);
     this.genesisSeed = hash('genesis-seed', ...body.banks.map((bank) => bank.genesisShare));
+  }
+
+  /** The name of the consortium. */
+  get name(): string {
+    return this.body.name;
   }
 
   /** The schema of the records. */
@@ -247,7 +258,7 @@ export class Manifest {
   }
 
   /**
-   * Verifies a manifest's body and all signatures.
+   * @internal Verifies a manifest's body and all signatures.
    * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of
    * `Bls.proveKey` with the name of the bank as `bank`.
    */
@@ -296,13 +307,13 @@ export class Manifest {
     return new Manifest(body, signatures, provenKeys(body.banks, suite.bls));
   }
 
-  /** Returns the canonical bytes of the manifest with its signatures. */
+  /** @internal Returns the canonical bytes of the manifest with its signatures. */
   encode(): Uint8Array {
     return encode(signedCodec, { body: encodeBody(this.body), signatures: [...this.signatures] });
   }
 
   /**
-   * Decodes and checks a manifest.
+   * @internal Decodes and checks a manifest.
    * @throws as {@link Manifest.assemble}, or an encoding error.
    */
   static decode(
@@ -321,33 +332,35 @@ export class Manifest {
     return Manifest.assemble(rest, signatures, suite);
   }
 
-  /** The statistics mode in effect. It is `none` if the schema has no numeric columns. */
+  /** @internal The statistics mode in effect. It is `none` if the schema has no numeric columns. */
   get statistics(): StatisticsMode {
     return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
   }
 
-  /** The terms under which statistics are proven; null for `proofs: none`. */
+  /** @internal The terms under which statistics are proven; null for `proofs: none`. */
   get proofs(): ProofTerms | null {
     return this.body.proofs ?? null;
   }
 
-  /** The OPRF key and its budgets; null under the `shared` profile. */
+  /** @internal The OPRF key and its budgets; null under the `shared` profile. */
   get oprf(): OprfTerms | null {
     return this.body.oprf ?? null;
   }
 
-  /** The disclosure rate limit in effect, in records for each bank and epoch: see {@link ProtocolParameters.disclosureRateLimit}. */
+  /**
+   * @internal The disclosure rate limit in effect, in records for each bank and epoch: see {@link ProtocolParameters.disclosureRateLimit}.
+   */
   get disclosureRateLimit(): number {
     return this.parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(this.schema);
   }
 
-  /** The privacy profile: `private` if the manifest has an OPRF key, otherwise `shared`. */
+  /** The privacy profile. */
   get profile(): Profile {
     return profileOf(this.body);
   }
 
   /**
-   * The recipients of the votes for a view's last proposal: all banks in a consortium of up to 32, otherwise
+   * @internal The recipients of the votes for a view's last proposal: all banks in a consortium of up to 32, otherwise
    * only the leader.
    */
   get votes(): VoteRoute {

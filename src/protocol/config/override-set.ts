@@ -63,7 +63,13 @@ export interface OverrideSetVersion {
   }[];
 }
 
-/** A version of the override set together with its overrides, which only banks know. */
+/**
+ * One version of a consortium's overrides: values for disputed keys on which f + 1 or more banks have agreed outside
+ * the protocol. Seals show only `version`. The rest is as confidential as the records.
+ *
+ * @category Overrides
+ * @stable
+ */
 export interface OverrideSet {
   /** The public part, which appears in seals. */
   readonly version: OverrideSetVersion;
@@ -218,8 +224,12 @@ export interface OverrideSetChange {
 }
 
 /**
- * Builds the unsigned version that follows `last`, or the first version if `last` is null.
- * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
+ * Builds the next version of the overrides, without signatures. Banks then sign it with {@link signOverrideSet}.
+ *
+ * @param last the last sealed version, or null if there is none
+ * @throws `OVERRIDE_SET_INVALID`, `VALUE_INVALID`, or `ENCODING_TOO_LARGE` beyond 1,024 overrides or 64 KiB
+ * @category Overrides
+ * @experimental
  */
 export function nextOverrideSet(
   manifest: Manifest,
@@ -258,6 +268,8 @@ export function overrideSetChange(last: OverrideSet | null, { version, overrides
  * by new ones with unused numbers, so that no number is reused or changes its meaning.
  * @param sign signs with the bank's Ed25519 identity key
  * @throws the errors of {@link nextOverrideSet}
+ * @category Overrides
+ * @experimental
  */
 export function signOverrideSet(
   manifest: Manifest,

@@ -6,6 +6,9 @@ export const PROFILES = ['shared', 'private'] as const;
  * A privacy profile, which decides what the members of a consortium can learn about each other's records.
  * - `shared`: digests are plain hashes, and a Byzantine member can obtain any record. It suits reference data.
  * - `private`: digests are outputs of a threshold OPRF, and a record leaves a bank only if 2f + 1 banks hold its key.
+ *
+ * @category Manifests and seals
+ * @stable
  */
 export type Profile = (typeof PROFILES)[number];
 
@@ -23,9 +26,14 @@ export type VoteRoute = 'all' | 'leader';
  */
 export const MAX_BANKS_VOTING_TO_ALL = 32;
 
-/** The protocol parameters. They are part of the manifest, so all banks use the same. */
+/**
+ * The protocol parameters. They are part of the manifest, so all banks use the same.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export interface ProtocolParameters {
-  /** Δ, the bound on a message's delay that termination relies on, in milliseconds. */
+  /** Δ, the longest delay of a message in milliseconds; 1,000 by default. Too low a value costs time, and never safety. */
   readonly delta: number;
   /**
    * The handling of each bank's column statistics. They are not computed (`none`), or they are committed to
@@ -60,7 +68,7 @@ const MAX_DIFFERENCES = 1 << 18;
 
 /**
  * Parameters that suit a wide-area network under the `shared` profile. Under `private`, `statistics` defaults
- * to `none`, so pass `proposeManifest` only the parameters that you change.
+ * to `none`.
  */
 export const DEFAULT_PARAMETERS: ProtocolParameters = {
   delta: 1000,

@@ -7,7 +7,7 @@ import {
   type Evidence,
   type StatementDetector,
   statementDetector,
-  verifyEvidence,
+  checkEvidence,
 } from './evidence.js';
 
 /**
@@ -110,7 +110,7 @@ export class EvidencePool {
     if (this.isProven(evidence.accused) || this.#falseAccusers.has(from)) return;
     this.#falseAccusers.add(from);
     if (isFoundByAll(evidence)) return;
-    verifyEvidence(manifest, evidence, suite);
+    checkEvidence(manifest, evidence, suite);
     this.#falseAccusers.delete(from);
     if (!this.#detector.adopt(evidence.accused, evidence)) return;
     this.#record(evidence);

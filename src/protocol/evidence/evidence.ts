@@ -64,9 +64,9 @@ export interface Equivocation {
   readonly kind: 'equivocation';
   /** The index of the faulty bank. */
   readonly accused: number;
-  /** A statement signed by the accused. */
+  /** @internal A statement signed by the accused. */
   readonly first: SignedStatement;
-  /** A different statement of the same type, epoch and slot, also signed by the accused. */
+  /** @internal A different statement of the same type, epoch and slot, also signed by the accused. */
   readonly second: SignedStatement;
 }
 
@@ -81,9 +81,9 @@ export interface ContraryVote {
   readonly kind: 'contrary-vote';
   /** The index of the faulty bank. */
   readonly accused: number;
-  /** A certificate that has the accused among its signers. */
+  /** @internal A certificate that has the accused among its signers. */
   readonly certificate: QuorumCertificate;
-  /** The accused's vote for something else in the certificate's epoch, phase and slot. */
+  /** @internal The accused's vote for something else in the certificate's epoch, phase and slot. */
   readonly vote: SignedStatement;
 }
 
@@ -98,7 +98,13 @@ const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
 export const certifiedStatement = ({ size }: Manifest, certificate: QuorumCertificate): Statement =>
   ballotStatement(certifiedBallot(certificate), size);
 
-/** A proof of fault that anyone who has the manifest can check. */
+/**
+ * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the bank's
+ * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
+ *
+ * @category Receipts and evidence
+ * @stable
+ */
 export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
 
 type EvidenceKind = Evidence['kind'];
@@ -178,7 +184,7 @@ export function evidenceName(evidence: Evidence): string {
  *
  * @throws {@link EvidenceError}
  */
-export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
+export function checkEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
   const reason = evidenceRefusal(manifest, suite, evidence);
   if (reason)
     throw new ConcordatError<EvidenceError>(

@@ -36,7 +36,7 @@ export interface BadProof {
   readonly kind: 'bad-proof';
   /** The index of the faulty bank. */
   readonly accused: number;
-  /** The statement of the new-view message, signed by the accused. */
+  /** @internal The statement of the new-view message, signed by the accused. */
   readonly newView: SignedStatement;
 }
 
@@ -89,9 +89,9 @@ export interface FalseProof {
   readonly accused: number;
   /** The epoch in which the claim was signed. */
   readonly epoch: number;
-  /** The proof of one chunk of rows, with its public signals. */
+  /** @internal The proof of one chunk of rows, with its public signals. */
   readonly claim: Claim;
-  /** The accused's Ed25519 signature over the claim, 64 bytes. */
+  /** @internal The accused's Ed25519 signature over the claim, 64 bytes. */
   readonly signature: Uint8Array;
 }
 

@@ -53,9 +53,9 @@ export interface SignedSlices {
 export interface DealerProof {
   /** The index of the faulty bank. */
   readonly accused: number;
-  /** The slices header that the accused signed. */
+  /** @internal The slices header that the accused signed. */
   readonly slices: SignedSlices;
-  /** The accused's signed commitment for the same epoch. */
+  /** @internal The accused's signed commitment for the same epoch. */
   readonly commitment: SignedCommitment;
 }
 
@@ -71,15 +71,15 @@ export interface Delivery {
 export interface BadShares extends DealerProof {
   /** The kind of evidence. */
   readonly kind: 'bad-shares';
-  /** The invalid envelope, or null if the header itself is invalid. */
+  /** @internal The invalid envelope, or null if the header itself is invalid. */
   readonly delivery: Delivery | null;
 }
 
 /** A proof against a dealer that contains everything needed to reconstruct its payload. */
 export interface OpenedProof extends DealerProof {
-  /** The record versions that the dealer claims to hold. The header has their digest. */
+  /** @internal The record versions that the dealer claims to hold. The header has their digest. */
   readonly claims: Claims;
-  /** Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
+  /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
   readonly opened: readonly Slice[];
 }
 

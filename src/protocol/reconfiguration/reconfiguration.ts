@@ -38,16 +38,18 @@ export type ReconfigurationError =
 export interface ReconfigurationSignature {
   /** The bank's index in the predecessor manifest. */
   readonly bank: number;
-  /** The Ed25519 signature over {@link reconfigurationStatement}, 64 bytes. */
+  /** The Ed25519 signature over the epoch and the successor's id, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /**
- * A change of members or parameters: from a given epoch on, another manifest is in force.
+ * A signed change of members, keys or parameters: from a given epoch on, another manifest is in force.
  *
- * Like any manifest, the successor is signed by all its banks, so no bank joins or stays without its consent.
- * A quorum of the predecessor signs the change, so a leaving bank cannot block it.
- * {@link reconfigurationStatement} explains why a manifest has at most one successor.
+ * All banks of the new manifest have signed it, so none joins or stays without its consent. A quorum of the old one
+ * signs the change, so a leaving bank cannot block it, and a manifest cannot have two successors.
+ *
+ * @category Creating a consortium
+ * @experimental
  */
 export interface Reconfiguration {
   /** The id of the manifest that is replaced, 32 bytes. */
@@ -80,8 +82,13 @@ export function reconfigurationStatement(
 }
 
 /**
- * Builds a reconfiguration from its signatures, and verifies it.
- * @throws {@link ReconfigurationError}
+ * Builds a reconfiguration from the signatures of a quorum of the old banks, and verifies it.
+ *
+ * @param epoch the first epoch of the successor
+ * @param signatures the `signed` member of each bank's `reconfiguration-signed` output
+ * @throws a `RECONFIGURATION_…` code, such as `RECONFIGURATION_TOO_FEW`
+ * @category Creating a consortium
+ * @experimental
  */
 export function assembleReconfiguration(
   predecessor: Manifest,
@@ -187,8 +194,11 @@ function successorChain(chain: ChainState, successor: Manifest): ChainState {
 }
 
 /**
- * Verifies a consortium's history of sealed epochs and reconfigurations, from its genesis or from a point
- * that was verified before. Each seal is checked against the manifest that was in force in its epoch.
+ * Verifies a consortium's seals and reconfigurations in order, each under the manifest that was in force in its epoch.
+ * Afterwards, `manifest` and `chain` are the options with which a bank joins or continues.
+ *
+ * @category Creating a consortium
+ * @experimental
  */
 export class ConfigurationHistory {
   #manifest: Manifest;
@@ -219,7 +229,7 @@ export class ConfigurationHistory {
 
   /**
    * Verifies and appends the next epoch.
-   * @throws `SealedEpochError` or `SealError`, leaving the history unchanged
+   * @throws `SEALED_EPOCH_INVALID` if it is not the next one, or a `SEAL_…` code, leaving the history unchanged
    */
   addEpoch(epoch: SealedEpoch): void {
     this.#chain = extendChain({ manifest: this.#manifest, suite: this.suite, chain: this.#chain }, epoch);
@@ -227,7 +237,7 @@ export class ConfigurationHistory {
 
   /**
    * Verifies a reconfiguration that starts with the next epoch, and switches to its successor.
-   * @throws {@link ReconfigurationError}, leaving the history unchanged
+   * @throws a `RECONFIGURATION_…` code, leaving the history unchanged
    */
   reconfigure(reconfiguration: Reconfiguration): void {
     const { epoch } = reconfiguration;

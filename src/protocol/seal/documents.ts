@@ -36,8 +36,11 @@ export type DocumentError =
     };
 
 /**
- * A manifest as JSON. `canonical` is the manifest itself, and every other member is a summary for human
- * readers. {@link readManifest} refuses a document whose summary disagrees with its bytes.
+ * A manifest as JSON, as in `manifest.json`. `canonical` is the manifest itself, and every other member is a summary
+ * for people. A document whose summary disagrees with its bytes is refused when it is read.
+ *
+ * @category Manifests and seals
+ * @stable
  */
 export interface ManifestDocument {
   /** The kind of document. */
@@ -85,8 +88,11 @@ export interface ManifestDocument {
 }
 
 /**
- * A seal as JSON. `canonical` is the seal itself, and every other member is a summary that must agree with
- * it.
+ * A seal as JSON, as in `seal.json`. `canonical` is the seal itself, and every other member is a summary for people,
+ * which `verifySeal` compares with it.
+ *
+ * @category Manifests and seals
+ * @stable
  */
 export interface SealDocument {
   /** The kind of document. */
@@ -111,7 +117,7 @@ export interface SealDocument {
   readonly signers: readonly string[];
   /** The names of the banks that signed the result, at least 2f + 1. */
   readonly executors: readonly string[];
-  /** The accused bank and the kind of fault (see {@link evidenceName}) for each proof in the seal. */
+  /** The accused bank and the kind of fault for each proof in the seal. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
   /** The override set that applies in this epoch. Omitted if there is none. */
   readonly overrides?: {
@@ -126,7 +132,12 @@ export interface SealDocument {
   readonly canonical: string;
 }
 
-/** Returns the JSON document of a manifest. */
+/**
+ * Returns the JSON document of a manifest, which {@link loadManifest} and `verifySeal` read. It holds no secret.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
   const postQuantum = schemeOf(manifest.banks);
   const { oprf } = manifest;
@@ -185,7 +196,12 @@ export function readManifest(document: unknown, suite: Suite): Manifest {
   return manifest;
 }
 
-/** Returns the JSON document of a seal. */
+/**
+ * Returns the JSON document of a seal that was made under this manifest. Anybody can check it with `verifySeal`.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
   const names = (banks: readonly number[]): string[] =>
     banks.map((bank) => manifest.banks[bank]?.id ?? `#${bank}`);
@@ -218,9 +234,13 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
 }
 
 /**
- * Reads a seal document and checks only its form. Use {@link checkSeal} to verify the seal.
- * @param document parsed JSON of any shape
- * @throws {@link DocumentError}, `SEAL_WRONG_CONSORTIUM`, or an encoding error
+ * Reads a seal from its JSON document. It checks the form and no signature: verify the seal with `verifySeal`, or as
+ * part of a chain with {@link ConfigurationHistory}.
+ *
+ * @param document parsed JSON of any shape, such as that of `seal.json`
+ * @throws `SEAL_WRONG_CONSORTIUM`, or a `DOCUMENT_…` or `ENCODING_…` code
+ * @category Manifests and seals
+ * @experimental
  */
 export function readSeal(document: unknown, manifest: Manifest): Seal {
   const seal = decodeSeal(canonicalBytes('seal', document), manifest);

@@ -16,7 +16,7 @@ import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
-import { type Evidence, evidenceCodec, surplusEvidence, verifyEvidence } from '../evidence/evidence.js';
+import { type Evidence, evidenceCodec, surplusEvidence, checkEvidence } from '../evidence/evidence.js';
 import {
   type AgreedSlices,
   agreedCodec,
@@ -69,34 +69,37 @@ export interface ResultClaim {
 
 export const unopenedCodec = list(varint, MAX_BANKS, 'unopened');
 
-/** The outcome of an epoch, in a form that anyone who has the manifest can check offline. */
+/**
+ * The signed result of an epoch, which anybody with the manifest can verify offline. It commits to the rows by their
+ * Merkle root, and does not contain them. {@link sealDocument} turns it into JSON.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export interface Seal {
   /** The id of the seal's manifest, 32 bytes. */
   readonly consortiumId: Uint8Array;
-  /** The header of the decided draft. The agreed value is recomputed from it and from `agreed`. */
+  /** @internal The header of the decided draft. The agreed value is recomputed from it and from `agreed`. */
   readonly header: DraftHeader;
-  /** The dispersals that were agreed, and the dealers whose statistics are summed. */
+  /** @internal The dispersals that were agreed, and the dealers whose statistics are summed. */
   readonly agreed: AgreedSlices;
-  /** The certificate that a quorum decided the value. */
+  /** @internal The certificate that a quorum decided the value. */
   readonly commit: QuorumCertificate;
   /** The Merkle root of the result, 32 bytes. */
   readonly root: Uint8Array;
   /** The number of keys in each class. The executors' signature covers it. */
   readonly totals: Totals;
   /**
-   * For each input bank, in header order, the number of record versions that it was due to disclose and that
+   * @internal For each input bank, in header order, the number of record versions that it was due to disclose and that
    * nobody disclosed. The executors' signature covers these counts, and each lowers its bank's disclosure
    * rate limit in the following epochs.
    */
   readonly unopened: readonly number[];
-  /** The indices of the 2f + 1 or more executors whose votes are in `signature`, ascending. */
+  /** The indices of the 2f + 1 or more banks that signed the result, ascending. */
   readonly executors: readonly number[];
-  /** The executors' aggregate BLS signature over the result, 96 bytes. */
+  /** @internal The executors' aggregate BLS signature over the result, 96 bytes. */
   readonly signature: Uint8Array;
-  /**
-   * The proofs of fault that the collector knew. No signature covers them, because each can be verified by
-   * itself.
-   */
+  /** Evidence against Byzantine banks. No signature covers it, because each piece can be verified by itself. */
   readonly evidence: readonly Evidence[];
 }
 
@@ -238,7 +241,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     );
   seal.evidence.forEach((evidence, index) => {
     try {
-      verifyEvidence(manifest, evidence, suite);
+      checkEvidence(manifest, evidence, suite);
     } catch {
       refuse({ code: 'SEAL_EVIDENCE_INVALID', index }, `piece of evidence ${index} is invalid`);
     }

@@ -31,19 +31,22 @@ export interface DispersalScheme {
 }
 
 /**
- * The public-key cryptography that a bank runs on, normally {@link defaultSuite}. The simulator passes one
- * that counts operations and shares verification results among its banks.
+ * The implementations of public-key cryptography that a bank runs on. Get one from {@link loadSuite}, and pass it on.
+ * All implementations give the same bytes, so banks need not use the same.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export interface Suite {
-  /** Signs the statements that are aggregated: votes, timeouts and results. */
+  /** @internal Signs the statements that are aggregated: votes, timeouts and results. */
   readonly bls: Bls;
-  /** Derives the sketch keys of views and the seeds that order the leaders. */
+  /** @internal Derives the sketch keys of views and the seeds that order the leaders. */
   readonly vrf: Vrf;
-  /** Signs all other statements. */
+  /** Ed25519, with which a bank signs everything but votes, under its `identity` key. */
   readonly identity: IdentityScheme;
-  /** Validates dispersed slices and shared statistics. */
+  /** @internal Validates dispersed slices and shared statistics. */
   readonly dispersal: DispersalScheme;
-  /** The group of the OPRF and of its key generation. Only the `private` profile uses it. */
+  /** @internal The group of the OPRF and of its key generation. Only the `private` profile uses it. */
   readonly ristretto: Ristretto;
 }
 

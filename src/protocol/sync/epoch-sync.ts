@@ -17,7 +17,7 @@ import type { Input, Output } from '../wire/effects.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/statements.js';
 import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
-import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
+import { historyPageOf, CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 
 /**
  * The error for a bank that has lost its log but is created without an `incarnation`, the nonce that its
@@ -163,10 +163,11 @@ export class EpochSync {
   respond(input: Extract<Input, { type: 'history-response' | 'pruned' }>): void {
     const { to, epoch, incarnation } = input.request;
     const { sender } = this.context;
-    const count = input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length;
+    const epochs = input.type === 'pruned' ? [] : historyPageOf(input.epochs);
+    const count = input.type === 'pruned' ? input.offer.first - epoch : epochs.length;
     this.#history.onServed(to, epoch, count);
     if (input.type === 'pruned') sender.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
-    else sender.send(to, { type: 'history-response', epoch, incarnation, epochs: input.epochs });
+    else sender.send(to, { type: 'history-response', epoch, incarnation, epochs });
   }
 
   /**

@@ -278,7 +278,13 @@ export function historyPageOf(epochs: Iterable<Uint8Array>): Uint8Array[] {
 /** The maximum bytes in one answer, unless a single epoch is larger. */
 const PAGE_BYTES = 1 << 22;
 
-/** Encodes a sealed epoch for storage and for {@link historyPageOf}. */
+/**
+ * Encodes a `sealed` output for the host to store. The host returns these bytes in a `history-response` input when
+ * another bank has missed the epoch. They hold only the seal, which is public.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export function encodeSealedEpoch(manifest: Manifest, epoch: SealedEpoch): Uint8Array {
   return encode(sealedEpochCodec(manifest.size), { seal: epoch.seal });
 }

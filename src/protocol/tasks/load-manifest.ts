@@ -9,7 +9,7 @@ import { readManifest } from '../seal/documents.js';
  * @param document parsed JSON of any shape, such as that of `manifest.json`
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, and `MANIFEST_…`
  * or `BLS_…` for an invalid manifest
- * @category Manifests
+ * @category Manifests and seals
  * @stable
  */
 export async function loadManifest(document: unknown): Promise<Manifest> {

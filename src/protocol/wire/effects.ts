@@ -13,11 +13,13 @@ import type { CheckpointOffer, HistoryRequestMessage } from './messages.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
 
 /**
- * An event that the host passes to a {@link Bank}. The host owns the clock, the network, the disk and
- * randomness.
+ * An event that the host passes to {@link Bank.step}, told apart by `type`.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export type Input =
-  /** The answer to a `prove` or `verify` output. */
+  /** The answer of `concordat/node` to a `prove` or `verify` output. */
   | ProofAnswer
   /**
    * Starts the next epoch with these records. While an epoch is under way, it moves the bank to a later
@@ -72,13 +74,16 @@ export type Input =
    * the old manifest.
    */
   | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
-  /** The answer to a `history-request` output: one page of the stored epochs, or none if there are none. */
+  /**
+   * The answer to a `history-request` output: the stored epochs from `request.epoch` on, in order. The bank reads
+   * only as many as fit into one message. An empty list tells the other bank that none of them is sealed yet.
+   */
   | {
       readonly type: 'history-response';
       readonly request: HistoryRequest;
-      readonly epochs: readonly Uint8Array[];
+      readonly epochs: Iterable<Uint8Array>;
     }
-  /** The answer to a `history-request` output for an epoch whose seal the host no longer stores. */
+  /** The answer of `concordat/node` to a `history-request` for an epoch whose seal it has deleted. */
   | { readonly type: 'pruned'; readonly request: HistoryRequest; readonly offer: CheckpointOffer };
 
 /** Another bank's request for the sealed epochs from a given one on. */
@@ -104,11 +109,14 @@ export interface TimerRequest {
 }
 
 /**
- * An event that a bank reports to its host. An epoch makes progress only if the host answers `reconcile`,
- * `records-request`, `prove` and `verify`.
+ * An event that a bank reports to its host, told apart by `type`. The host must answer `reconcile`, and
+ * `records-request` if it names runs. It should answer `history-request`. The other events only inform it.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export type Output =
-  /** Emitted only if the manifest requires proofs. */
+  /** A request to make or verify proofs. It occurs only if the manifest requires them, and `concordat/node` answers it. */
   | ProofRequest
   /** This bank entered a view. */
   | { readonly type: 'view'; readonly epoch: number; readonly view: number }
@@ -130,22 +138,22 @@ export type Output =
    */
   | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }
   /**
-   * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `table` is null too
-   * if it was offline and received the seal afterwards. This output is a `SealedEpoch`: the host stores it,
-   * to serve banks that catch up later.
+   * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `inputs` are the indices of
+   * the banks whose records were reconciled. Store the event with `encodeSealedEpoch`, for banks that catch up later.
    */
   | {
       readonly type: 'sealed';
       readonly epoch: number;
       readonly seal: Seal;
       /**
-       * The agreed draft. It is confidential, because it has the salts and the override set. Missing if the
+       * @internal The agreed draft. It is confidential, because it has the salts and the override set. Missing if the
        * bank was offline.
        */
       readonly draft?: DraftProposal;
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
+      /** @internal */
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];
     }
@@ -232,6 +240,9 @@ export interface StepEffects<O> {
  * The effects of one step of a bank. The host makes `persist` durable, then hands `send` to the network, then
  * sets `timers`. A signature appears in `send` only if its statement is in `persist` of this or an earlier
  * step. Statements of which a bank may sign any number, such as requests, are not logged.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export type Effects = StepEffects<Output>;
 

@@ -163,9 +163,13 @@ export function logEntryCodec(banks: number) {
 }
 
 /**
- * Returns the initial log of a bank whose disk was lost. With it, the bank signs nothing until enough other
- * banks have reported how far the consortium is. The host must write these entries in the same step that
- * creates the new log.
+ * Returns the first entries of a new log for a bank that has lost its old one. With them, the bank signs nothing
+ * until enough other banks have reported which epoch they are in, so it cannot contradict what it has forgotten.
+ * Write them when you create the log, give the bank an `incarnation`, and send it a `catch-up` input.
+ *
+ * @param banks the number of banks in the manifest
+ * @category Hosting a bank
+ * @experimental
  */
 export function recoveryLog(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'amnesia' })];

@@ -2,7 +2,7 @@
 // simulator adds its own measurements.
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
-import { type Evidence, evidenceName, verifyEvidence } from '../../protocol/evidence/evidence.js';
+import { type Evidence, evidenceName, checkEvidence } from '../../protocol/evidence/evidence.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { DryRunSetup } from '../../protocol/local/options.js';
@@ -111,7 +111,7 @@ function bankReports(
   );
   const verifies = (evidence: Evidence): boolean =>
     unlessRefused(() => {
-      verifyEvidence(manifest, evidence, setup.suite);
+      checkEvidence(manifest, evidence, setup.suite);
       return true;
     }) ?? false;
   return manifest.banks.map(({ id }, bank) => {

@@ -28,12 +28,14 @@ export type DialectError = {
 };
 
 /**
- * The format in which one bank writes its tables. A dialect is local to the bank and not part of the schema,
- * so banks with different formats can agree on the same records. Nothing is guessed: undeclared settings have
- * their value from {@link PLAIN_DIALECT}.
+ * The format in which one bank writes its tables. A dialect is local to the bank and not part of the schema, so banks
+ * with different formats can agree on the same records. Create one with {@link defineDialect}.
+ *
+ * @category Formats
+ * @experimental
  */
 export interface Dialect {
-  /** The cell delimiter, one of {@link DELIMITERS}. */
+  /** The cell delimiter: a comma, a semicolon, a tab or `|`. */
   readonly delimiter: string;
   /**
    * The quote around a cell that contains a delimiter or line end: `"` or `'`. Null makes quotes ordinary
@@ -279,10 +281,10 @@ function countProblem(value: unknown): string | null {
 }
 
 /**
- * Creates a dialect from parsed JSON: an object with any members of {@link Dialect}. Omitted members have
- * their value from {@link PLAIN_DIALECT}.
+ * Creates a dialect from parsed JSON: an object with any members of {@link Dialect}. Nothing is guessed: the
+ * defaults are RFC 4180 with a header, a decimal point, no thousands separator, and ISO 8601 dates.
  *
- * @throws {@link DialectError} for an unknown or invalid member, or if the decimal and thousands separators
+ * @throws `DIALECT_INVALID` for an unknown or invalid member, or if the decimal and thousands separators
  * are the same
  * @example
  * ```ts
@@ -291,6 +293,8 @@ function countProblem(value: unknown): string | null {
  * const german = defineDialect({ delimiter: ';', decimal: ',', thousands: '.', encoding: 'windows-1252' });
  * console.log(german.encoding, german.skipLines); // windows-1252 0
  * ```
+ * @category Formats
+ * @experimental
  */
 export function defineDialect(json: unknown): Dialect {
   if (!isPlainObject(json)) return refuse('', 'is not an object');

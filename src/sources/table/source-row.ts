@@ -1,4 +1,9 @@
-/** One row of a table from any source. Cells are texts, so that no number passes through a float. */
+/**
+ * One row of a table from any source. Cells are texts, so that no number passes through a float.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface SourceRow {
   /**
    * The position for error messages, from 1: the line of a text file, the row of a sheet, or the row number
@@ -30,8 +35,8 @@ export interface TableInfo {
    * last row.
    */
   readonly notices: readonly string[];
-  /** The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
+  /** @internal The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
-  /** Returns advice to include in the error if a field's column is missing. */
+  /** @internal Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

@@ -27,8 +27,11 @@ export interface BadRow {
 }
 
 /**
- * The reason why a table was refused. `file` is the name given by the caller, and physical lines are numbered
- * from 1.
+ * The details of the error for a table whose contents were refused. `file` is the name given by the caller, and lines
+ * are numbered from 1.
+ *
+ * @category Errors
+ * @experimental
  */
 export type TableError =
   /** There is no header. */

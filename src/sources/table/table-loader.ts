@@ -18,7 +18,12 @@ import { SorterInput } from './sorter-input.js';
 import type { SourceRow, TableInfo } from './source-row.js';
 import { type BadRow, tableError } from './table-error.js';
 
-/** The result of reading a table. */
+/**
+ * The result of reading a table: the dataset, and everything about the table that a person should check.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface ReadTable {
   /** The records of all rows that were read. */
   readonly dataset: Dataset;

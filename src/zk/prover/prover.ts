@@ -14,7 +14,12 @@ import { zkError } from '../tools/zk-error.js';
 import { circuitInput } from './circuit-input.js';
 import { developmentZkey, developmentZkeyFile } from './development-zkey.js';
 
-/** The options of {@link openProver}. */
+/**
+ * The options of {@link openProver}.
+ *
+ * @category Proving
+ * @experimental
+ */
 export interface ProverOptions {
   /**
    * The proving key: a file, or `'development'`. The file must be the `proving.zkey` of a ceremony that this
@@ -40,7 +45,13 @@ export interface ProverOptions {
   readonly signal?: AbortSignal;
 }
 
-/** A Groth16 prover that uses snarkjs. Its processes exist only during a call, so it needs no closing. */
+/**
+ * A Groth16 prover that uses snarkjs. Pass it on as the `prover` option of a bank or a dry run. Its processes exist
+ * only during a call, so it needs no closing.
+ *
+ * @category Proving
+ * @experimental
+ */
 export interface SnarkProver extends Prover {
   /** The verification key for this prover's proofs. Compare it with the key that the banks agreed on. */
   readonly key: VerificationKey;
@@ -58,7 +69,9 @@ export interface SnarkProver extends Prover {
  * proofs verified afterwards, both on the caller's thread. Proving is not constant-time, and witnesses may
  * reach swap space.
  *
- * @throws {@link ZkError}, as proving does; `ProofError` for a key with an invalid point.
+ * @throws {@link ZkError}, as proving does; a `PROOF_…` code for a key with an invalid point.
+ * @category Proving
+ * @experimental
  */
 export async function openProver(options: ProverOptions): Promise<SnarkProver> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');

@@ -1,6 +1,11 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** The errors of proving and of the tools that a ceremony runs. */
+/**
+ * The details of the errors that opening a prover or proving throws.
+ *
+ * @category Errors
+ * @experimental
+ */
 export type ZkError =
   /** An optional package is missing or has the wrong version. `install` is the command that installs it. */
   | { readonly code: 'ZK_PACKAGE_MISSING'; readonly install: string }

@@ -4,7 +4,7 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { type Evidence, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import { commitmentsDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
@@ -126,7 +126,7 @@ export async function runAttacks(): Promise<Attacks> {
     signature: fixture.sign(commitment.bank, commitmentStatement(commitment)),
   });
   const verifies = (evidence: Evidence): boolean =>
-    !refusalOf(() => verifyEvidence(manifest, evidence, suite));
+    !refusalOf(() => checkEvidence(manifest, evidence, suite));
   /** Returns the message with which a bank answers the first leader when all banks are in this run. */
   const answerIn = (run: number, bank: number, exports = changing): MessageOf<'commitment'> =>
     new RunNet(fixture, {}, exports).move(run).run(150).sentBy(bank, 'commitment')[0]!;

@@ -13,8 +13,8 @@ export const evidence = [
     edits: [
       {
         file: 'protocol/evidence/evidence-pool.ts',
-        find: 'verifyEvidence(manifest, evidence, suite);',
-        replace: 'void verifyEvidence;',
+        find: 'checkEvidence(manifest, evidence, suite);',
+        replace: 'void checkEvidence;',
       },
     ],
     campaign: 'epochs',

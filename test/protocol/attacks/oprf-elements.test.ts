@@ -6,7 +6,7 @@ import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
-import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -130,7 +130,7 @@ describe('an epoch with OPRF outputs', () => {
     openings.records[0]!.record.fill(9, -32);
     own.openings = () => openings;
     expect(evidence()).toMatchObject({ accused: 0 });
-    verifyEvidence(terms, evidence()!, suite);
+    checkEvidence(terms, evidence()!, suite);
   });
 
   it('leaves files that verify, and receipts of absence', async () => {

@@ -5,7 +5,7 @@ import {
   certifiedBallot,
 } from '../../../src/protocol/consensus/certificate.js';
 import type { ContraryVote } from '../../../src/protocol/evidence/evidence.js';
-import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { consortium, Net, others, type Packet } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
@@ -49,7 +49,7 @@ describe('a vote against a certificate that names its bank', () => {
       return { vote: { statement, signature: fixture.sign(byzantine, statement) } };
     };
     const value = new Uint8Array(32).fill(1);
-    verifyEvidence(manifest, { ...proof, ...voted({ value }) }, suite);
+    checkEvidence(manifest, { ...proof, ...voted({ value }) }, suite);
     const forgeries: [Partial<ContraryVote>, string][] = [
       [{ accused: leader }, 'signature'],
       [{ certificate: { ...certificate, value } }, 'signature'],
@@ -61,6 +61,6 @@ describe('a vote against a certificate that names its bank', () => {
       [voted({ value, slot: { view: 0, index: 1 } }), 'not-in-conflict'],
     ];
     for (const [change, reason] of forgeries)
-      expect(() => verifyEvidence(manifest, { ...proof, ...change }, suite)).toThrow(reason);
+      expect(() => checkEvidence(manifest, { ...proof, ...change }, suite)).toThrow(reason);
   });
 });

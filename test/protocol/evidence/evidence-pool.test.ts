@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { BankContext } from '../../../src/protocol/context.js';
-import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { type Evidence, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
 import { logEntryCodec, outlivesItsEpoch } from '../../../src/protocol/wire/write-ahead-log.js';
 import { testBankOf } from '../fixtures/drafting.js';
@@ -28,7 +28,7 @@ function equivocation(accused: number): Evidence {
 it('a seal is to hold the proofs that no earlier seal has, and the bank keeps them all', () => {
   const accusations = new EvidencePool(BANK());
   for (const accused of [1, 2]) {
-    verifyEvidence(fixture.manifest, equivocation(accused), fixture.suite);
+    checkEvidence(fixture.manifest, equivocation(accused), fixture.suite);
     accusations.onEvidence(3, equivocation(accused));
   }
   const accused = () => accusations.unsealed.map((each) => each.accused);
@@ -60,7 +60,7 @@ it('a proof that every bank finds by itself is taken from nobody: its maker woul
   const { context } = testBankOf(fixture, 0);
   const accusations = new EvidencePool(context);
   const evidence = await junkDealt(1);
-  verifyEvidence(fixture.manifest, evidence, fixture.suite);
+  checkEvidence(fixture.manifest, evidence, fixture.suite);
   context.outbox.take();
   accusations.onEvidence(1, evidence);
   expect(accusations.isProven(1)).toBe(false);

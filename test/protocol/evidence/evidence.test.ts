@@ -9,7 +9,7 @@ import {
   evidenceName,
   type StatementDetector,
   statementDetector,
-  verifyEvidence,
+  checkEvidence,
 } from '../../../src/protocol/evidence/evidence.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import {
@@ -48,7 +48,7 @@ const proof = (type: StatementType, accused = 2): Equivocation => ({
 });
 const reasonOf = (evidence: Evidence, by = fixture): string => {
   try {
-    verifyEvidence(by.manifest, evidence, by.suite);
+    checkEvidence(by.manifest, evidence, by.suite);
     return 'holds';
   } catch (error) {
     if (!isConcordatError(error, 'EVIDENCE_INVALID')) throw error;

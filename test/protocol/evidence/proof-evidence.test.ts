@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { type Evidence, evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { type Evidence, evidenceCodec, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 const reasonOf = (evidence: Evidence, by = fixture): string => {
   try {
-    verifyEvidence(by.manifest, evidence, by.suite);
+    checkEvidence(by.manifest, evidence, by.suite);
     return 'holds';
   } catch (error) {
     if (!isConcordatError(error, 'EVIDENCE_INVALID')) throw error;

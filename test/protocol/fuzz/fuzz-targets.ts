@@ -35,7 +35,7 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import { slicesHeaderPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
-import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceCodec, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import {
   assembleReconfiguration,
@@ -193,7 +193,7 @@ function sealed(corpus: Corpus, suite: Suite): Target[] {
     coded('evidence', evidenceCodec, evidence),
     coded('evidence, verified', evidenceCodec, evidence, {
       weight: SIGNED,
-      check: (value) => verifyEvidence(manifest, value, suite),
+      check: (value) => checkEvidence(manifest, value, suite),
     }),
   ];
 }

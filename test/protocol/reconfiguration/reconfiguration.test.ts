@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { statementDetector, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { statementDetector, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -122,7 +122,7 @@ describe('a reconfiguration', () => {
     };
     expect(detector.observe(3, signedBy(next.manifest), false)).toBeNull();
     const evidence = detector.observe(3, signedBy(other.manifest), false)!;
-    expect(codeOf(() => verifyEvidence(manifest, evidence, suite))).toBe('none');
+    expect(codeOf(() => checkEvidence(manifest, evidence, suite))).toBe('none');
   });
 });
 

@@ -9,7 +9,7 @@ import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceCodec, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
@@ -183,8 +183,8 @@ it('a signed false proof is evidence, and none can be made of a true one', async
   const lie = { ...claim, signals: claim.signals.with(1, 5n) };
   const honest = { kind: 'false-proof', accused: 1, epoch: 0, claim, signature: message.signatures } as const;
   const evidence = { ...honest, claim: lie, signature: sign(1, claimStatement(0, lie)) };
-  verifyEvidence(manifest, decode(evidenceCodec, encode(evidenceCodec, evidence)), suite);
-  expect(() => verifyEvidence(manifest, honest, suite)).toThrow(/no-fault/);
+  checkEvidence(manifest, decode(evidenceCodec, encode(evidenceCodec, evidence)), suite);
+  expect(() => checkEvidence(manifest, honest, suite)).toThrow(/no-fault/);
   for (const forged of [
     { ...honest, claim: lie },
     { ...honest, claim: { ...claim, proof: flipBit(claim.proof) } },
@@ -192,9 +192,9 @@ it('a signed false proof is evidence, and none can be made of a true one', async
     { ...evidence, accused: 2 },
     { ...evidence, epoch: 1 },
   ])
-    expect(() => verifyEvidence(manifest, forged, suite)).toThrow(/signature/);
+    expect(() => checkEvidence(manifest, forged, suite)).toThrow(/signature/);
   const without = await consortium(4, 1);
-  expect(() => verifyEvidence(without.manifest, evidence, suite)).toThrow(/signature/);
+  expect(() => checkEvidence(without.manifest, evidence, suite)).toThrow(/signature/);
 });
 
 it('an epoch is not begun with a number that cannot be proven', () => {

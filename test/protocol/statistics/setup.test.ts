@@ -7,11 +7,11 @@ import { developmentTerms } from '../../../src/protocol/config/proof-terms.js';
 import { proposeManifest } from '../../../src/protocol/config/setup.js';
 import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import { proofKeyFacts } from '../../../src/report/text/proof-words.js';
-import { verifyCeremony } from '../../../src/zk/index.js';
+import { verifyCeremony } from '../../../src/zk/ceremony/ceremony.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 // A ceremony for the whole circuit takes too long: its verification has tests of its own, and here only its answer counts.
-vi.mock('../../../src/zk/index.js', () => ({ verifyCeremony: vi.fn() }));
+vi.mock('../../../src/zk/ceremony/ceremony.js', () => ({ verifyCeremony: vi.fn() }));
 
 it('a bank signs no other keys than a finished ceremony among the proposal’s banks shows', async () => {
   const phases = [

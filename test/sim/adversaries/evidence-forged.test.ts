@@ -7,7 +7,7 @@ import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import {
   type Evidence,
   type EvidenceError,
-  verifyEvidence,
+  checkEvidence,
 } from '../../../src/protocol/evidence/evidence.js';
 import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
@@ -23,7 +23,7 @@ const run = (strategy: string): ObservedRun =>
 /** Why evidence is refused, `accepted` when it is not. */
 function verdict({ manifest }: ObservedRun, evidence: Evidence): string {
   try {
-    verifyEvidence(manifest, evidence, suite);
+    checkEvidence(manifest, evidence, suite);
     return 'accepted';
   } catch (error) {
     if (!isConcordatError(error)) throw error;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { evidenceName, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceName, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
@@ -42,7 +42,7 @@ export function expectGuarantees(seen: ObservedRun): void {
   }
   for (const evidence of seen.evidence) {
     expect(honest).not.toContain(evidence.accused);
-    expect(() => verifyEvidence(manifest, evidence, suite)).not.toThrow();
+    expect(() => checkEvidence(manifest, evidence, suite)).not.toThrow();
   }
   const proven = new Set(seen.evidence.map(({ accused }) => accused));
   const states = bankStates(record, honest, proven);

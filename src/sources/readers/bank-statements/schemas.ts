@@ -6,11 +6,15 @@ import { MT940_TEXTS } from './mt940.js';
 export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-amount', 'camt053', 'mt940'];
 
 /**
- * Returns a built-in schema for bank statements, as JSON for `defineSchema`. `statement` has the fields that
- * camt.053 and MT940 share, and identifies an entry by its reference. `statement-by-amount` identifies it by
- * its amount instead. `camt053` and `mt940` add the texts of one format as sensitive fields. Amounts have
+ * Returns a built-in schema for bank statements, as JSON that you can change and pass to `parseSchema`. Amounts have
  * three decimals.
- * @throws `SchemaError` for an unknown name
+ *
+ * @param name `statement` has the fields that camt.053 and MT940 share, and identifies an entry by its reference.
+ * `statement-by-amount` identifies it by its amount instead. `camt053` and `mt940` add the texts of one format as
+ * sensitive fields.
+ * @throws `SCHEMA_INVALID` for another name
+ * @category Formats
+ * @experimental
  */
 export function statementSchema(name: string): Record<string, unknown> {
   if (!STATEMENT_SCHEMAS.includes(name)) schemaError('name', `is none of ${STATEMENT_SCHEMAS.join(', ')}`);

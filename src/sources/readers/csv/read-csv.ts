@@ -12,18 +12,23 @@ import { type CsvRow, type CsvSyntaxError, parseCsv } from './parser.js';
 /** The maximum size in bytes of a table file that is read whole. */
 export const MAX_TABLE_BYTES = 268_435_456;
 
-/** The options of {@link readCsv}. */
+/**
+ * The options of {@link readCsv}.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface ReadCsvOptions {
   /** The name of the file in errors and notices. */
   readonly file: string;
   /** Whether to skip and list bad rows instead of failing at the first one; false by default. */
   readonly skipBadRows?: boolean;
-  /** The dialect of the file; {@link PLAIN_DIALECT} by default. */
+  /** The dialect of the file, from {@link defineDialect}. The default is `defineDialect({})`. */
   readonly dialect?: Dialect;
 }
 
 /**
- * Reads the bytes of a CSV file with a header into a dataset.
+ * Reads the bytes of a CSV file with a header, up to 256 MiB, into a dataset. It also runs in a browser.
  *
  * Columns that match no field are ignored. An optional field without a column is null in every record. Rows
  * that contain only empty cells or ruled lines are skipped, and an exact repeat of a row counts once. Each of
@@ -35,7 +40,23 @@ export interface ReadCsvOptions {
  *
  * @throws {@link TableError} `CSV_EMPTY`, `CSV_TOO_LARGE`, `CSV_NOT_A_TABLE`, `CSV_ENCODING`,
  * `CSV_MALFORMED`, `CSV_COLUMN_MISSING`, `CSV_COLUMN_AMBIGUOUS` or `CSV_TOO_MANY_BAD_ROWS`; `CSV_ROW_INVALID`
- * unless `skipBadRows` is set; `DialectError` if the dialect names an unknown field
+ * unless `skipBadRows` is set; `DIALECT_INVALID` if the dialect names an unknown field
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { defineDialect, readCsv } from 'concordat/sources';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const bytes = new TextEncoder().encode('id;balance\n1;1.200,50\n');
+ * const dialect = defineDialect({ delimiter: ';', decimal: ',', thousands: '.' });
+ * const { dataset } = readCsv(schema, bytes, { file: 'accounts.csv', dialect });
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '1200.50' } ]
+ * ```
+ * @category Reading
+ * @experimental
  */
 export function readCsv(schema: Schema, bytes: Uint8Array, options: ReadCsvOptions): ReadTable {
   const { file, skipBadRows = false, dialect = PLAIN_DIALECT } = options;

@@ -1,7 +1,10 @@
 /**
  * The reader for Parquet files. It needs the optional packages `hyparquet` and `fzstd`.
  *
- * @packageDocumentation
+ * @module concordat/sources/parquet
+ *
+ * @categoryDescription Reading
+ * Open a source for `readSource` of `concordat/sources`.
  */
 
 import { expectSupportedOptions } from '../../options.js';
@@ -13,7 +16,22 @@ import type { Source, SourceOptions } from '../../source.js';
  * Decimals and times are converted exactly from the stored integers. Floating-point and nested columns are
  * refused if they are needed. Page checksums are verified if present. The file is decoded in a child process,
  * limited by `memoryMiB` and `timeoutSeconds`.
- * @throws `SourceError`
+ * @throws a `ConcordatError` with the details of a `SourceError`
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { readSource } from 'concordat/sources';
+ * import { openParquet } from 'concordat/sources/parquet';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const { dataset } = await readSource(schema, await openParquet('accounts.parquet'));
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
+ * ```
+ * @category Reading
+ * @experimental
  */
 export async function openParquet(path: string, options: SourceOptions = {}): Promise<Source> {
   expectSupportedOptions(path, options);

@@ -1,7 +1,10 @@
 /**
  * The reader for PostgreSQL. It needs the optional package `pg`.
  *
- * @packageDocumentation
+ * @module concordat/sources/postgres
+ *
+ * @categoryDescription Reading
+ * Open a source for `readSource` of `concordat/sources`.
  */
 
 import { databaseUrl } from '../../locate.js';
@@ -34,7 +37,22 @@ const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateSt
  *
  * @param address `postgres://user@host:port/database`, without a password. A remote server must present a
  * valid certificate for its name, unless the URL sets `sslmode`.
- * @throws `SourceError`, which never contains the password
+ * @throws a `ConcordatError` with the details of a `SourceError`, which never contains the password
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { readSource } from 'concordat/sources';
+ * import { openPostgres } from 'concordat/sources/postgres';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const { dataset } = await readSource(schema, await openPostgres('postgres:///ledger', { table: 'accounts' }));
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
+ * ```
+ * @category Reading
+ * @experimental
  */
 export async function openPostgres(address: string, options: SourceOptions = {}): Promise<Source> {
   const url = databaseUrl(address);
