@@ -3,16 +3,15 @@
 // a `setTimeout`.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { bls, keys } from 'concordat/crypto';
-import { Dataset, formatValue, reconcileOutcome } from 'concordat/data';
-import { Bank, defaultSuite, readManifest, sealDocument } from 'concordat/protocol';
+import { Bank, Dataset } from 'concordat';
+import { keys } from 'concordat/crypto';
+import { loadManifest, loadSuite, reconcileOutcome, sealDocument, sealedTable } from 'concordat/protocol';
 
 const { index, mnemonic, document, rows, links, logFile } = workerData;
 
-const suite = defaultSuite(await bls.loadBls());
-const manifest = readManifest(document, suite); // verifies all of its keys and signatures
+const manifest = await loadManifest(document); // verifies all of its keys and signatures
 const secrets = keys.deriveSecrets(mnemonic);
-const bank = new Bank({ manifest, index, secrets, suite, log: readLog(logFile) });
+const bank = new Bank({ manifest, index, secrets, suite: await loadSuite(), log: readLog(logFile) });
 
 const log = openSync(logFile, 'a', 0o600);
 const timers = new Map();
@@ -72,15 +71,9 @@ function onOutput(event) {
     const outcome = reconcileOutcome(event.request);
     setImmediate(() => handle({ type: 'reconciled', epoch: event.epoch, outcome }));
   } else if (event.type === 'sealed') {
-    const { seal, outcome } = event;
-    // The seal has the signatures of 2f + 1 executors. The rows were computed locally, so check them against
-    // its root.
-    const matchesSeal = outcome !== null && Buffer.compare(outcome.root, seal.root) === 0;
-    const { fields } = manifest.schema;
-    const table = (matchesSeal ? outcome.rows : []).map(({ values }) =>
-      values.map((value, i) => (value === undefined ? '?' : formatValue(fields[i], value))),
-    );
-    parentPort.postMessage({ bank: manifest.banks[index].id, seal: sealDocument(manifest, seal), table });
+    const seal = sealDocument(manifest, event.seal);
+    const { rows } = sealedTable(manifest.schema, event); // checks this bank's result against the seal
+    parentPort.postMessage({ bank: manifest.banks[index].id, seal, rows });
   } else if (event.type === 'evidence') parentPort.postMessage({ evidence: event.evidence.kind });
 }
 

@@ -6,18 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { defineSchema, verifySeal } from 'concordat';
-import { bls, keys } from 'concordat/crypto';
-import {
-  assembleManifest,
-  buildManifestBody,
-  DEFAULT_PARAMETERS,
-  defaultSuite,
-  manifestDocument,
-  proposeManifest,
-  revealShare,
-  setupKeys,
-  signManifest,
-} from 'concordat/protocol';
+import { keys } from 'concordat/crypto';
+import { ManifestSetup, manifestDocument } from 'concordat/protocol';
 
 const schema = defineSchema({
   name: 'loans',
@@ -35,24 +25,23 @@ const mnemonics = ['east', 'north', 'south', 'west'].map((id) => ({
   id,
   words: keys.generateMnemonic(random(32)),
 }));
-const suite = defaultSuite(await bls.loadBls());
-const manifest = setUpConsortium();
+const manifest = await setUpConsortium();
 
-/** Runs the three rounds of setup: public keys, shares of the genesis seed, and signatures of the manifest. */
-function setUpConsortium() {
-  const banks = mnemonics.map(({ id, words }) => ({ id, secrets: keys.deriveSecrets(words) }));
-  const members = banks.map(({ id, secrets }) => setupKeys(suite.bls, secrets, id, random(32)));
+/** Runs the three rounds of setup, in each of which every bank sends one JSON document to all. */
+async function setUpConsortium() {
   // On a busy machine, threads start seconds apart, and a late bank would be left out. A large Δ costs
   // nothing here, since banks stop waiting as soon as they have heard from everyone.
-  const parameters = { ...DEFAULT_PARAMETERS, delta: 30_000 };
-  const proposal = proposeManifest(
-    { name: 'Four', profile: 'shared', faults: 1, schema, parameters, banks: members },
-    suite.bls,
+  const parameters = { delta: 30_000 };
+  const terms = { name: 'Four', banks: mnemonics.map(({ id }) => id), profile: 'shared', schema, parameters };
+  const setups = await Promise.all(
+    mnemonics.map(({ id, words }) =>
+      ManifestSetup.start({ ...terms, bank: id, secrets: keys.deriveSecrets(words) }),
+    ),
   );
-  const reveals = banks.map(({ secrets }, i) => revealShare(proposal, members[i], suite.bls, secrets));
-  const body = buildManifestBody(proposal, reveals);
-  const signatures = banks.map(({ secrets }, i) => signManifest(body, reveals[i], secrets, suite));
-  return assembleManifest(body, signatures, suite);
+  const published = setups.map((setup) => setup.keys);
+  const reveals = setups.map((setup) => setup.reveal(published));
+  const signatures = setups.map((setup) => setup.sign(reveals));
+  return setups[0].finish(signatures);
 }
 
 const loans = [
@@ -101,6 +90,6 @@ async function finish() {
     console.log(`${bank} sealed; ${signers.length} executors signed`);
   }
   console.log(`${roots.size} result among ${sealed.length} banks`);
-  for (const row of sealed[0].table) console.log(row.join('  '));
+  for (const row of sealed[0].rows) console.log(Object.values(row).join('  '));
   rmSync(folder, { recursive: true });
 }

@@ -22,7 +22,11 @@ const BINARY_READERS: Readonly<Record<string, Opener>> = {
 
 type TextFormat = NonNullable<SourceOptions['format']>;
 
-const TEXT_READERS: Readonly<Record<TextFormat, Opener>> = { csv: openCsv, mt940: openMt940, camt053: openCamt053 };
+const TEXT_READERS: Readonly<Record<TextFormat, Opener>> = {
+  csv: openCsv,
+  mt940: openMt940,
+  camt053: openCamt053,
+};
 
 /** The text formats other than CSV, by lower-case file extension. */
 const TEXT_FORMATS: Readonly<Record<string, TextFormat>> = {

@@ -5,6 +5,7 @@ import { loadBls } from '../../src/crypto/bls/load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { isDevelopmentKey, VerificationKey } from '../../src/crypto/proofs/index.js';
+import { type Contributor, contribute } from '../../src/zk/ceremony/ceremony.js';
 import { fileName, readCeremonyState } from '../../src/zk/ceremony/folder.js';
 import { recordsOf } from '../../src/zk/ceremony/records.js';
 import {
@@ -13,7 +14,6 @@ import {
   type Transcript,
   validateTranscript,
 } from '../../src/zk/ceremony/transcript.js';
-import { type Contributor, contribute } from '../../src/zk/ceremony/ceremony.js';
 import { openProver } from '../../src/zk/prover/prover.js';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
 import {

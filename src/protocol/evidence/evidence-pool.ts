@@ -4,10 +4,10 @@ import type { Statement } from '../signing/statement.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 import {
   certifiedStatement,
+  checkEvidence,
   type Evidence,
   type StatementDetector,
   statementDetector,
-  checkEvidence,
 } from './evidence.js';
 
 /**

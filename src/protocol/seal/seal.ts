@@ -16,7 +16,7 @@ import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
-import { type Evidence, evidenceCodec, surplusEvidence, checkEvidence } from '../evidence/evidence.js';
+import { checkEvidence, type Evidence, evidenceCodec, surplusEvidence } from '../evidence/evidence.js';
 import {
   type AgreedSlices,
   agreedCodec,

@@ -17,7 +17,13 @@ import type { Input, Output } from '../wire/effects.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/statements.js';
 import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
-import { historyPageOf, CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
+import {
+  CHECKPOINT_TIMER,
+  HISTORY_TIMER,
+  HistorySync,
+  historyPageOf,
+  type SyncedEpochs,
+} from './history-sync.js';
 
 /**
  * The error for a bank that has lost its log but is created without an `incarnation`, the nonce that its

@@ -1,6 +1,6 @@
 import type { Manifest } from '../config/manifest.js';
-import { loadSuite } from '../signing/load-suite.js';
 import { readManifest } from '../seal/documents.js';
+import { loadSuite } from '../signing/load-suite.js';
 
 /**
  * Reads a manifest from its JSON document, and verifies every key and signature in it. That shows that the banks

@@ -31,7 +31,12 @@ import {
   signManifest,
   withProfileDefaults,
 } from '../config/setup.js';
-import { keysDocument, readSetupRound, revealDocument, signatureDocument } from '../config/setup-documents.js';
+import {
+  keysDocument,
+  readSetupRound,
+  revealDocument,
+  signatureDocument,
+} from '../config/setup-documents.js';
 import { freshBytes } from '../local/consortium.js';
 import { createDkgOffer, type DkgContribution, dkgPredecessorOf } from '../oprf/dkg/offer.js';
 import { nextKeyVersion } from '../oprf/dkg/resharing-rules.js';
@@ -121,14 +126,16 @@ export class ManifestSetup {
   private constructor(options: ManifestSetupOptions, suite: Suite) {
     const { bank, secrets, name, banks, schema, profile, records, parameters, predecessor } = options;
     const { faults = maxFaults(banks.length) } = options;
-    if (!banks.includes(bank)) setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
+    if (!banks.includes(bank))
+      setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     expectTolerance(banks.length, faults);
     this.#options = options;
     this.#suite = suite;
     this.#terms = withProfileDefaults({ name, faults, schema, profile, records, parameters, banks: [] });
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };
     const keyOffer =
-      this.#terms.oprf && createDkgOffer(bank, this.#contribution, this.#predecessor, secrets, suite.identity);
+      this.#terms.oprf &&
+      createDkgOffer(bank, this.#contribution, this.#predecessor, secrets, suite.identity);
     this.#keys = { ...setupKeys(suite.bls, secrets, bank, freshBytes()), ...(keyOffer && { keyOffer }) };
   }
 

@@ -39,7 +39,10 @@ export function signPartitions(manifest: Manifest, secrets: BankSecrets): object
  * @category Creating a consortium
  * @experimental
  */
-export async function assemblePartitions(manifest: Manifest, signatures: readonly unknown[]): Promise<Manifest[]> {
+export async function assemblePartitions(
+  manifest: Manifest,
+  signatures: readonly unknown[],
+): Promise<Manifest[]> {
   const bodies = new Map(partitionBodies(manifest).map((body) => [toHex(manifestDigest(body)), body]));
   const all = readSetupRound('signature', signatures).map((document) => document.signature);
   for (const { id, consortiumId } of all)

@@ -35,7 +35,7 @@ export type DialectError = {
  * @experimental
  */
 export interface Dialect {
-  /** The cell delimiter: a comma, a semicolon, a tab or `|`. */
+  /** The cell delimiter: a comma, a semicolon, a tab, `|`, `~`, `^` or U+0001. */
   readonly delimiter: string;
   /**
    * The quote around a cell that contains a delimiter or line end: `"` or `'`. Null makes quotes ordinary

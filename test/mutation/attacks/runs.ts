@@ -4,7 +4,7 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { type Evidence, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, type Evidence } from '../../../src/protocol/evidence/evidence.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import { commitmentsDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';

@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { BankContext } from '../../../src/protocol/context.js';
-import { type Evidence, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, type Evidence } from '../../../src/protocol/evidence/evidence.js';
 import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
 import { logEntryCodec, outlivesItsEpoch } from '../../../src/protocol/wire/write-ahead-log.js';
 import { testBankOf } from '../fixtures/drafting.js';

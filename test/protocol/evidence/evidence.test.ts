@@ -3,21 +3,23 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import {
+  checkEvidence,
   type Equivocation,
   type Evidence,
   evidenceCodec,
   evidenceName,
   type StatementDetector,
   statementDetector,
-  checkEvidence,
 } from '../../../src/protocol/evidence/evidence.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import {
   REPEATABLE,
   STATEMENT_TYPES,
   type Statement,
   type StatementType,
 } from '../../../src/protocol/signing/statement.js';
+import { encodeEvidence, verifyEvidence } from '../../../src/protocol/tasks/verify-evidence.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
 let fixture: Fixture;
@@ -257,5 +259,25 @@ describe('honest banks', () => {
       const said = timeoutStatement(0, message.view, message.certificate?.slot ?? null);
       expect(detector.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
     }
+  });
+});
+
+describe('evidence that is passed to an outsider', () => {
+  const verify = (bytes: Uint8Array, by = fixture) => verifyEvidence(manifestDocument(by.manifest), bytes);
+
+  it('names the bank and its fault', async () => {
+    const accused = fixture.manifest.banks[2]!.id;
+    expect(await verify(encodeEvidence(proof('commitment')))).toEqual({ accused, kind: 'two-commitments' });
+  });
+
+  it('proves nothing against another bank, under another manifest, or when it is cut short', async () => {
+    const genuine = proof('commitment');
+    const invalid = { code: 'EVIDENCE_INVALID' };
+    await expect(verify(encodeEvidence({ ...genuine, accused: 1 }))).rejects.toMatchObject(invalid);
+    await expect(verify(encodeEvidence({ ...genuine, accused: 9 }))).rejects.toMatchObject(invalid);
+    await expect(verify(encodeEvidence(genuine), foreign)).rejects.toMatchObject(invalid);
+    await expect(verify(encodeEvidence(genuine).subarray(0, -1))).rejects.toMatchObject({
+      code: expect.stringMatching(/^ENCODING_/),
+    });
   });
 });

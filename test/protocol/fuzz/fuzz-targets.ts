@@ -35,7 +35,7 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import { slicesHeaderPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
-import { evidenceCodec, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import {
   assembleReconfiguration,

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { statementDetector, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,

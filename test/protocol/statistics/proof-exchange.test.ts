@@ -9,7 +9,7 @@ import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { evidenceCodec, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
 import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';

@@ -265,7 +265,9 @@ describe('a bank that was away', () => {
     expect([asks(after), asks(after), asks(0)]).toEqual([true, false, false]);
     alone.step({ type: 'timer', id: RATE_LIMIT_TIMER });
     expect([asks(0), asks(0)]).toEqual([true, false]);
-    expect(historyPageOf(Array.from({ length: 100 }, () => pages[0]!)).length).toBe(PAGE_EPOCHS);
+    const many = Array.from({ length: 100 }, () => pages[0]!).values();
+    const answer = alone.step({ type: 'history-response', request: { ...request, to: 3 }, epochs: many });
+    expect(fixture.decode(answer.send[0]!.bytes)).toHaveProperty('epochs.length', PAGE_EPOCHS);
     expect(historyPageOf([new Uint8Array(1 << 23), pages[0]!]).length).toBe(1);
     expect(historyPageOf([])).toEqual([]);
   });

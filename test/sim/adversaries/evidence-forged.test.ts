@@ -4,11 +4,7 @@ import { ballotStatement } from '../../../src/protocol/consensus/certificate.js'
 import { dispersalShape } from '../../../src/protocol/dispersal/slice-check.js';
 import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import {
-  type Evidence,
-  type EvidenceError,
-  checkEvidence,
-} from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, type Evidence, type EvidenceError } from '../../../src/protocol/evidence/evidence.js';
 import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { evidenceName, checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence, evidenceName } from '../../../src/protocol/evidence/evidence.js';
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
