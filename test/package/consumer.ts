@@ -69,7 +69,7 @@ export const ENTRY_POINTS = Object.keys(PACKAGE.exports)
 
 /** Whether code is for Node alone. */
 export const isForNode = (code: string): boolean =>
-  /'concordat\/(node|libp2p|report|zk|sources[/a-z0-9]*)'|'node:/.test(code);
+  /'concordat\/(node|libp2p|zk|sources[/a-z0-9]*)'|'node:/.test(code);
 
 /** The globals that programs of the documentation use, for a project without anybody's: every platform has them. */
 export const GLOBALS = `
@@ -81,7 +81,7 @@ declare const crypto: { getRandomValues<T extends Uint8Array>(into: T): T };
 const GIVEN = `
 import { ConcordatError, reconcile, type ReconcileOptions } from 'concordat';
 import { bls, keys } from 'concordat/crypto';
-import { Bank, type ChainState, defaultSuite, type Input, Manifest, type Output } from 'concordat/protocol';
+import { Bank, type ChainState, type Input, Manifest, type Output } from 'concordat/protocol';
 import { defineAdversary } from 'concordat/sim';
 declare const options: ReconcileOptions;
 declare const manifest: Manifest;

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { defineSchema } from '../../src/data/index.js';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import { openSource, readSource } from '../../src/sources/index.js';

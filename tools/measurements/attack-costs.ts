@@ -8,10 +8,10 @@
 // an exception, or if they buffer too many unverified bytes from the Byzantine bank.
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../src/crypto/bls/load.js';
-import type { Dataset } from '../../src/data/index.js';
-import { defaultSuite } from '../../src/protocol/index.js';
+import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';

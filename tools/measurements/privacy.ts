@@ -17,7 +17,7 @@ import { blind } from '../../src/crypto/oprf/threshold.js';
 import { entriesRoot } from '../../src/data/records/records-root.js';
 import { columnStatistics } from '../../src/data/records/statistics.js';
 import { Dataset, defineSchema } from '../../src/index.js';
-import type { Profile } from '../../src/protocol/index.js';
+import type { Profile } from '../../src/protocol/config/parameters.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { oprfCost } from '../../src/protocol/oprf/messages.js';

@@ -12,7 +12,7 @@
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../dist/protocol/index.js';
+import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
 import { simulate } from '../../dist/sim/run/simulate.js';
 import { openProver } from '../../dist/zk/index.js';

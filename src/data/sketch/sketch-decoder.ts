@@ -20,20 +20,6 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sket
  * The remote bytes are untrusted. Memory and time are linear in their length, plus one pass over the local
  * items. Decoding always terminates, because each item is accepted once and there are never more items than
  * symbols. A sender who knows the sketch key can still claim any set; the protocol's commitments check that.
- *
- * @example
- * ```ts
- * import { Sketch, SketchDecoder, SketchItems, SketchKey } from 'concordat/data';
- *
- * const digest = (byte: number) => new Uint8Array(32).fill(byte); // of a record, and of its key
- * const key = new SketchKey(crypto.getRandomValues(new Uint8Array(32)));
- * const sketchOf = (...bytes: number[]) =>
- *   new Sketch(SketchItems.fromRecords(key, bytes.map((b) => ({ keyDigest: digest(b), digest: digest(b) }))));
- *
- * const decoder = new SketchDecoder(sketchOf(1, 2, 3, 4));
- * decoder.add(sketchOf(2, 3, 4, 5).symbols(0, 16));
- * console.log(decoder.complete, decoder.remoteOnly.length, decoder.localOnly.length); // true 1 1
- * ```
  */
 export class SketchDecoder {
   readonly #local: Sketch;

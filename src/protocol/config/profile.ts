@@ -72,13 +72,6 @@ const MIN_BUDGET = 16;
  * can spend both on guesses: {@link privacyNotice} states how many.
  *
  * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
- * @example
- * ```ts
- * import { guessBound, oprfLimitsFor } from 'concordat/protocol';
- *
- * const { budget, allowance } = oprfLimitsFor(100_000);
- * console.log(budget, allowance, guessBound(4, 1, budget)); // 5000 210000 7500
- * ```
  */
 export function oprfLimitsFor(records: number): Required<OprfLimits> {
   if (!Number.isInteger(records) || records < 1 || records > MAX_STATED_RECORDS)

@@ -105,25 +105,6 @@ export interface ConsortiumOptions {
  * all keys were in one process. Proofs of possession that were made here are not verified again.
  *
  * @throws `TOO_MANY_FAULTS` if there are too few banks to tolerate `faults`
- * @example
- * ```ts
- * import { bls } from 'concordat/crypto';
- * import { defineSchema } from 'concordat/data';
- * import { defaultSuite, manifestDocument } from 'concordat/protocol';
- * import { createConsortium, Random } from 'concordat/sim';
- *
- * const schema = defineSchema({
- *   name: 'accounts',
- *   version: 1,
- *   absence: 'abstain',
- *   key: ['account'],
- *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
- * });
- * const suite = defaultSuite(await bls.loadBls());
- * const ids = ['north', 'south', 'east', 'west'];
- * const { manifest } = createConsortium({ name: 'example', ids, faults: 1, schema, suite, random: new Random(1) });
- * console.log(manifest.quorum, manifestDocument(manifest).banks.length); // 3 4
- * ```
  */
 export function createConsortium(options: ConsortiumOptions): Consortium {
   const { ids, faults, schema = NO_TABLE, suite, random, oprf, before, newKey } = options;

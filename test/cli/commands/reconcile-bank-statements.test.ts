@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../../src/data/index.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { openSource, readSource, statementSchema } from '../../../src/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';

@@ -1,6 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Dataset, parseSchema } from '../../../src/data/index.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { RESULT_FILES } from '../../../src/node/operator/result-reader.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';

@@ -2,32 +2,38 @@ import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
-import * as protocol from '../../../src/protocol/index.js';
+import {
+  keySharingOf,
+  type ManifestProposalOptions,
+} from '../../../src/protocol/config/manifest-proposal.js';
+import { oprfLimitsFor, privacyNotice } from '../../../src/protocol/config/profile.js';
+import { proposeManifest, setupKeys } from '../../../src/protocol/config/setup.js';
+import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { createDkgOffer } from '../../../src/protocol/oprf/dkg/offer.js';
 import { oprfCost } from '../../../src/protocol/oprf/messages.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 
-const { oprfLimitsFor, privacyNotice } = protocol;
-const suite = protocol.defaultSuite(await loadBls());
+const suite = defaultSuite(await loadBls());
 const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['account'], fields });
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const banks = [...'abcd'].map((id, i) => {
   const secrets = dryRunSecrets(filled(i));
-  const keyOffer = protocol.createDkgOffer(
+  const keyOffer = createDkgOffer(
     id,
     { oneTime: filled(100 + i), share: null },
     null,
     secrets,
     suite.identity,
   );
-  return { ...protocol.setupKeys(suite.bls, secrets, id, filled(0)), keyOffer };
+  return { ...setupKeys(suite.bls, secrets, id, filled(0)), keyOffer };
 });
 const withoutOffers = banks.map(({ keyOffer: _, ...bank }) => bank);
-const propose = (options: Partial<protocol.ManifestProposalOptions>) =>
-  protocol.proposeManifest({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
+const propose = (options: Partial<ManifestProposalOptions>) =>
+  proposeManifest({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
 
 describe('a proposal', () => {
   it('is private and opens no statistics by default', () =>
@@ -57,7 +63,7 @@ describe('a proposal', () => {
     const hashed = partition(schema, 2)[0]!;
     const refusal = expect.objectContaining({ detail: { code: 'PROFILE_HASH_PARTITION', partitions: 2 } });
     const proposal = { ...propose({ records: 9, schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
-    expect(() => protocol.keySharingOf(proposal, [])).toThrow(refusal);
+    expect(() => keySharingOf(proposal, [])).toThrow(refusal);
     const consortium = {
       name: 'x',
       ids: [...'abcd'],
@@ -71,7 +77,7 @@ describe('a proposal', () => {
   });
 
   it('cannot be labelled private in its document while its terms are shared', () => {
-    const document = protocol.proposalDocument(propose({ profile: 'shared', banks: withoutOffers }));
+    const document = proposalDocument(propose({ profile: 'shared', banks: withoutOffers }));
     expect(() => readSetupDocument({ ...document, profile: 'private' })).toThrow(
       'the terms are those of shared',
     );

@@ -2,14 +2,31 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { dkgOf } from '../../../src/protocol/config/manifest-proposal.js';
-import * as protocol from '../../../src/protocol/index.js';
+import { dkgOf, keySharingOf } from '../../../src/protocol/config/manifest-proposal.js';
+import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  setupKeys,
+  signManifest,
+} from '../../../src/protocol/config/setup.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import { Dkg } from '../../../src/protocol/oprf/dkg/dkg.js';
+import type { DkgError } from '../../../src/protocol/oprf/dkg/messages.js';
+import { createDkgOffer } from '../../../src/protocol/oprf/dkg/offer.js';
+import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
+import { verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
 import {
   type OprfMessageBody,
   oprfMessageCodec,
   signOprfMessage,
 } from '../../../src/protocol/oprf/messages.js';
+import { OprfServer } from '../../../src/protocol/oprf/server.js';
+import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -17,7 +34,7 @@ const INPUT = filled(77);
 const [CLIENT, BYZANTINE] = [0, 3];
 
 /** Four banks that have made an OPRF key. */
-function createConsortium(schema: Schema, suite: protocol.Suite) {
+function createConsortium(schema: Schema, suite: Suite) {
   const members = [...'abcd'].map((id, i) => ({
     id,
     secrets: dryRunSecrets(filled(i)),
@@ -25,44 +42,36 @@ function createConsortium(schema: Schema, suite: protocol.Suite) {
     share: null,
   }));
   const banks = members.map((member) => ({
-    ...protocol.setupKeys(suite.bls, member.secrets, member.id, filled(0)),
-    keyOffer: protocol.createDkgOffer(member.id, member, null, member.secrets, suite.identity),
+    ...setupKeys(suite.bls, member.secrets, member.id, filled(0)),
+    keyOffer: createDkgOffer(member.id, member, null, member.secrets, suite.identity),
   }));
   const oprf = { version: 1, budget: 10, allowance: 0 };
-  const parameters = protocol.DEFAULT_PARAMETERS;
-  const proposal = protocol.proposeManifest(
-    { name: 'tags', faults: 1, schema, parameters, banks, oprf },
-    suite.bls,
-  );
+  const parameters = DEFAULT_PARAMETERS;
+  const proposal = proposeManifest({ name: 'tags', faults: 1, schema, parameters, banks, oprf }, suite.bls);
   const reveals = members.map((member, i) =>
-    protocol.revealShare(proposal, banks[i]!, suite.bls, member.secrets, member),
+    revealShare(proposal, banks[i]!, suite.bls, member.secrets, member),
   );
-  const body = protocol.buildManifestBody(proposal, reveals);
-  const sharing = protocol.keySharingOf(proposal, reveals)!;
+  const body = buildManifestBody(proposal, reveals);
+  const sharing = keySharingOf(proposal, reveals)!;
   const shares = members.map(({ oneTime }, i) => sharing.receive(i, oneTime));
   const signatures = members.map(({ secrets }, i) =>
-    protocol.signManifest(body, reveals[i]!, secrets, suite, shares[i]),
+    signManifest(body, reveals[i]!, secrets, suite, shares[i]),
   );
-  return { members, proposal, reveals, shares, manifest: protocol.assembleManifest(body, signatures, suite) };
+  return { members, proposal, reveals, shares, manifest: assembleManifest(body, signatures, suite) };
 }
 
 type OprfConsortium = ReturnType<typeof createConsortium>;
 
 /** Returns the targets for the OPRF and its DKG. A Byzantine bank signs the mutants, so that they pass the signature check. */
-export function oprfTargets(schema: Schema, suite: protocol.Suite): Target[] {
+export function oprfTargets(schema: Schema, suite: Suite): Target[] {
   const consortium = createConsortium(schema, suite);
   return [...evaluationTargets(consortium, suite), ...dealing(consortium, suite)];
 }
 
 /** These effects, and those of the jobs among them. */
-function worked(
-  group: protocol.Suite['ristretto'],
-  machine: protocol.OprfServer | protocol.OprfClient,
-  effects: protocol.OprfEffect[],
-) {
+function worked(group: Suite['ristretto'], machine: OprfServer | OprfClient, effects: OprfEffect[]) {
   for (const effect of effects)
-    if (effect.type === 'job')
-      effects.push(...machine.finish(effect.id, protocol.runOprfJob(group, effect.job)));
+    if (effect.type === 'job') effects.push(...machine.finish(effect.id, runOprfJob(group, effect.job)));
   return effects;
 }
 
@@ -77,17 +86,16 @@ function unthrowing<T>(step: () => T): T {
 
 function evaluationTargets(
   { manifest, members, shares }: OprfConsortium,
-  { identity, ristretto }: protocol.Suite,
+  { identity, ristretto }: Suite,
 ): Target[] {
   const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, now: 0 });
-  const sent = (effects: readonly protocol.OprfEffect[]) =>
-    effects.filter((effect) => effect.type === 'send');
+  const sent = (effects: readonly OprfEffect[]) => effects.filter((effect) => effect.type === 'send');
   const serve = (bank: number, request: Uint8Array) => {
-    const server = new protocol.OprfServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
+    const server = new OprfServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
     return sent(worked(ristretto, server, server.receive(CLIENT, request)));
   };
   const ask = () => {
-    const client = new protocol.OprfClient(party(CLIENT));
+    const client = new OprfClient(party(CLIENT));
     return { client, requests: sent(worked(ristretto, client, client.requestTranscript(INPUT))) };
   };
   const requests = ask().requests.sort((a, b) => a.to - b.to);
@@ -107,7 +115,7 @@ function evaluationTargets(
   };
   const right = bodyOf(answers[BYZANTINE]!) as OprfMessageBody & { type: 'answer' };
   const transcript = hear(right).transcript!;
-  const { oprfOutput } = protocol.verifyOprfTranscript(manifest, transcript);
+  const { oprfOutput } = verifyOprfTranscript(manifest, transcript);
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   return [
@@ -125,12 +133,10 @@ function evaluationTargets(
         check: ({ body }) =>
           unthrowing(() => {
             const heard = hear(body);
-            if (
-              !equalBytes(protocol.verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, oprfOutput)
-            )
+            if (!equalBytes(verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, oprfOutput))
               throw new Error('another OPRF output');
             for (const { evidence } of heard.evidence)
-              if (protocol.verifyOprfEvidence(manifest, evidence, ristretto).server !== BYZANTINE)
+              if (verifyOprfEvidence(manifest, evidence, ristretto).server !== BYZANTINE)
                 throw new Error('slander');
           }),
       },
@@ -140,8 +146,7 @@ function evaluationTargets(
       weight: SIGNED,
       samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
       read: (bytes) => {
-        if (protocol.verifyOprfEvidence(manifest, bytes, ristretto).server !== BYZANTINE)
-          throw new Error('slander');
+        if (verifyOprfEvidence(manifest, bytes, ristretto).server !== BYZANTINE) throw new Error('slander');
       },
     }),
     bytewise({
@@ -149,7 +154,7 @@ function evaluationTargets(
       weight: SIGNED,
       samples: [transcript],
       read: (bytes) => {
-        const proven = protocol.verifyOprfTranscript(manifest, bytes);
+        const proven = verifyOprfTranscript(manifest, bytes);
         if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.oprfOutput, oprfOutput))
           throw new Error('a forged OPRF output');
       },
@@ -157,12 +162,12 @@ function evaluationTargets(
   ];
 }
 
-function dealing({ members, proposal, reveals }: OprfConsortium, { identity }: protocol.Suite): Target[] {
+function dealing({ members, proposal, reveals }: OprfConsortium, { identity }: Suite): Target[] {
   const generation = dkgOf(proposal)!;
   const dealings = reveals.map((reveal) => reveal.dealing!);
   const honest = dealings[BYZANTINE]!.subarray(0, -64);
   const judge = (evidence: Uint8Array): void => {
-    if (protocol.Dkg.verifyEvidence(evidence, proposal.banks, identity).accused !== members[BYZANTINE]!.id)
+    if (Dkg.verifyEvidence(evidence, proposal.banks, identity).accused !== members[BYZANTINE]!.id)
       throw new Error('slander');
   };
   /** The evidence against a dealing, if an honest bank finds any. */
@@ -175,7 +180,7 @@ function dealing({ members, proposal, reveals }: OprfConsortium, { identity }: p
       return null;
     } catch (error) {
       if (!isConcordatError(error, 'OPRF_KEY_DEALING_BAD')) throw error;
-      return (error as ConcordatError<protocol.DkgError & { evidence: Uint8Array }>).detail.evidence;
+      return (error as ConcordatError<DkgError & { evidence: Uint8Array }>).detail.evidence;
     }
   };
   const wrongShare = honest.with(-64, honest.at(-64)! ^ 1);

@@ -1,17 +1,17 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
+import { entryOf } from '../../../src/data/records/dataset.js';
+import { encodeRecord } from '../../../src/data/records/record.js';
+import { partitionOf } from '../../../src/data/schema/partition.js';
+import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
 import { Dataset, parseSchema, partition } from '../../../src/index.js';
-import {
-  checkSeal,
-  defaultSuite,
-  manifestDocument,
-  type PartitionsDocument,
-  sealDocument,
-} from '../../../src/protocol/index.js';
 import { resultRulesOf } from '../../../src/protocol/local/result-rules.js';
+import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import type { PartitionsDocument } from '../../../src/protocol/seal/partitions.js';
+import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import { sealOverSeals, verifyPartitions } from '../../../src/protocol/seal/verify-seal.js';
+import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
 import { readCsv } from '../../../src/sources/index.js';

@@ -3,15 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import * as crypto from '../../../src/crypto/index.js';
-import * as data from '../../../src/data/index.js';
+import * as bls from '../../../src/crypto/bls/load.js';
+import * as data from '../../../src/index.js';
+import * as bank from '../../../src/protocol/bank.js';
+import * as chain from '../../../src/protocol/config/chain.js';
+import * as quorum from '../../../src/protocol/config/quorum.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import * as protocol from '../../../src/protocol/index.js';
+import * as documents from '../../../src/protocol/seal/documents.js';
+import * as seal from '../../../src/protocol/seal/seal.js';
+import * as suite from '../../../src/protocol/signing/suite.js';
 import * as sim from '../../../src/sim/index.js';
 import * as sources from '../../../src/sources/index.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
-const build = { crypto, data, protocol, sim, sources };
+const protocol = { ...bank, ...chain, ...quorum, ...documents, ...seal, ...suite };
+const build = { crypto: { bls }, data, protocol, sim, sources };
 const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 afterEach(() => vi.restoreAllMocks());
@@ -54,9 +60,9 @@ describe('the jobs of the benchmark', () => {
   });
 
   it('times the check of a seal only if it holds', async () => {
-    const documents = await JOBS.seal(build, { banks: 2 });
-    expect((await JOBS.verify(build, documents)).seal.ms).toBeGreaterThan(0);
-    await expect(JOBS.verify(build, { ...documents, seal: null })).rejects.toThrow();
+    const sealed = await JOBS.seal(build, { banks: 2 });
+    expect((await JOBS.verify(build, sealed)).seal.ms).toBeGreaterThan(0);
+    await expect(JOBS.verify(build, { ...sealed, seal: null })).rejects.toThrow();
   });
 
   it('makes a bank of every source of flights, using its first row for each flight', async () => {

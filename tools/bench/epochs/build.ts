@@ -3,22 +3,45 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/**
- * The entry points of a build, under their current names and types. Jobs check for features that older builds
- * lack.
- */
+/** The modules of the protocol that the jobs use. Older builds export all this from `concordat/protocol`. */
+const PROTOCOL_MODULES = [
+  'bank',
+  'config/chain',
+  'config/quorum',
+  'seal/documents',
+  'seal/seal',
+  'signing/suite',
+];
+
+/** The parts of a build that the jobs use, under their current names and types. Jobs check for features that older builds lack. */
 export interface Build {
-  readonly crypto: typeof import('../../../src/crypto/index.js');
-  readonly data: typeof import('../../../src/data/index.js');
-  readonly protocol: typeof import('../../../src/protocol/index.js');
+  readonly crypto: { readonly bls: typeof import('../../../src/crypto/bls/load.js') };
+  readonly data: Pick<typeof import('../../../src/index.js'), 'Dataset' | 'defineSchema'>;
+  readonly protocol: typeof import('../../../src/protocol/bank.js') &
+    typeof import('../../../src/protocol/config/chain.js') &
+    typeof import('../../../src/protocol/config/quorum.js') &
+    typeof import('../../../src/protocol/seal/documents.js') &
+    typeof import('../../../src/protocol/seal/seal.js') &
+    typeof import('../../../src/protocol/signing/suite.js');
   readonly sim: typeof import('../../../src/sim/index.js');
   readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;
 }
 
-/** Imports the public entry points of the package in this folder. */
+/** Imports the package in this folder: its entry points, and the modules of what they no longer export. */
 export async function loadBuild(folder: string): Promise<Build> {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const load = (name: keyof Build) => import(pathToFileURL(join(folder, exports[`./${name}`].default)).href);
+  const loadFile = (file: string) => import(pathToFileURL(join(folder, file)).href);
+  const load = (name: keyof Build) => loadFile(exports[`./${name}`].default);
+  if (!('./data' in exports)) {
+    const modules = await Promise.all(PROTOCOL_MODULES.map((name) => loadFile(`dist/protocol/${name}.js`)));
+    return {
+      crypto: { bls: await loadFile('dist/crypto/bls/load.js') },
+      data: await loadFile(exports['.'].default),
+      protocol: Object.assign({}, ...modules),
+      sim: await load('sim'),
+      sources: await load('sources'),
+    };
+  }
   const data = await load('data');
   return {
     crypto: await load('crypto'),

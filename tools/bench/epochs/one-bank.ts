@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import type { Dataset, Schema } from '../../../src/data/index.js';
-import type { Bank, Input } from '../../../src/protocol/index.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import type { Bank } from '../../../src/protocol/bank.js';
+import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 

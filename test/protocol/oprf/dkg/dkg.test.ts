@@ -5,12 +5,25 @@ import { equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../../src/crypto/oprf/interpolation.js';
 import { loadRistretto } from '../../../../src/crypto/oprf/ristretto-load.js';
-import * as protocol from '../../../../src/protocol/index.js';
+import { Manifest, manifestDigest } from '../../../../src/protocol/config/manifest.js';
+import { keySharingOf, proposalDigest } from '../../../../src/protocol/config/manifest-proposal.js';
+import { DEFAULT_PARAMETERS } from '../../../../src/protocol/config/parameters.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  setupKeys,
+  signManifest,
+} from '../../../../src/protocol/config/setup.js';
+import { generateOprfKey, type OprfKeyOptions } from '../../../../src/protocol/oprf/dkg/in-process.js';
+import { createDkgOffer } from '../../../../src/protocol/oprf/dkg/offer.js';
+import { defaultSuite } from '../../../../src/protocol/signing/suite.js';
 import { dkgAttacks } from '../../../mutation/attacks/dkg.js';
 import { LEDGER } from '../../fixtures/network.js';
 
 const attacks = await dkgAttacks();
-const suite = protocol.defaultSuite(await loadBls(), await loadRistretto());
+const suite = defaultSuite(await loadBls(), await loadRistretto());
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const all = [...'defgabc'].map((id, i) => {
   const key = (purpose: number) => filled(5 * i + purpose);
@@ -26,23 +39,21 @@ const all = [...'defgabc'].map((id, i) => {
 const four = all.slice(0, 4);
 const limits = { budget: 10, allowance: 100 };
 const banks = four.map((bank) => ({
-  ...protocol.setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
-  keyOffer: protocol.createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
+  ...setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
+  keyOffer: createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
 }));
 const guessing = { version: 1, ...limits };
-const proposal = protocol.proposeManifest(
-  { name: 'x', faults: 1, schema: LEDGER, parameters: protocol.DEFAULT_PARAMETERS, banks, oprf: guessing },
+const proposal = proposeManifest(
+  { name: 'x', faults: 1, schema: LEDGER, parameters: DEFAULT_PARAMETERS, banks, oprf: guessing },
   suite.bls,
 );
-const reveals = four.map((bank, i) =>
-  protocol.revealShare(proposal, banks[i]!, suite.bls, bank.secrets, bank),
-);
-const body = protocol.buildManifestBody(proposal, reveals);
-const sharing = protocol.keySharingOf(proposal, reveals)!;
+const reveals = four.map((bank, i) => revealShare(proposal, banks[i]!, suite.bls, bank.secrets, bank));
+const body = buildManifestBody(proposal, reveals);
+const sharing = keySharingOf(proposal, reveals)!;
 const shares = four.map(({ oneTime }, i) => sharing.receive(i, oneTime));
 const sign = (i: number, share?: Uint8Array) =>
-  protocol.signManifest(body, reveals[i]!, four[i]!.secrets, suite, share);
-const manifest = protocol.assembleManifest(
+  signManifest(body, reveals[i]!, four[i]!.secrets, suite, share);
+const manifest = assembleManifest(
   body,
   shares.map((share, i) => sign(i, share)),
   suite,
@@ -54,8 +65,8 @@ function giveKey(from: readonly Uint8Array[], ...places: number[]): boolean {
   const key = lagrange(places).reduce((sum, weight, i) => sum + weight * Fn.fromBytes(from[places[i]!]!), 0n);
   return equalBytes(BASE.multiply(Fn.create(key)).toBytes(), sharing.commitments[0]!);
 }
-const next = (more: Partial<protocol.OprfKeyOptions>) =>
-  protocol.generateOprfKey(
+const next = (more: Partial<OprfKeyOptions>) =>
+  generateOprfKey(
     { ...limits, banks: four, faults: 1, entropy: filled(0), before: { manifest, shares }, ...more },
     suite,
   );
@@ -98,13 +109,13 @@ describe('the OPRF key', () => {
     'has its %s under the digests of proposal and manifest',
     (name) => {
       const other = { oprf: { ...body.oprf!, [name]: 2 } };
-      expect(protocol.proposalDigest({ ...proposal, ...other })).not.toEqual(reveals[0]!.proposal);
-      expect(protocol.manifestDigest({ ...body, ...other })).not.toEqual(manifest.consortiumId);
+      expect(proposalDigest({ ...proposal, ...other })).not.toEqual(reveals[0]!.proposal);
+      expect(manifestDigest({ ...body, ...other })).not.toEqual(manifest.consortiumId);
     },
   );
 
   it('survives the encoding of a manifest, whose profile is then private', () => {
-    const decoded = protocol.Manifest.decode(manifest.encode(), suite);
+    const decoded = Manifest.decode(manifest.encode(), suite);
     expect(decoded.oprf).toEqual(body.oprf);
     expect(decoded.profile).toBe('private');
   });
