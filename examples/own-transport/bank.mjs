@@ -72,7 +72,7 @@ function onOutput(event) {
     setImmediate(() => handle({ type: 'reconciled', epoch: event.epoch, outcome }));
   } else if (event.type === 'sealed') {
     const seal = sealDocument(manifest, event.seal);
-    const { rows } = sealedTable(manifest.schema, event); // checks this bank's result against the seal
+    const { rows } = sealedTable(manifest, event); // checks this bank's result against the seal
     parentPort.postMessage({ bank: manifest.banks[index].id, seal, rows });
   } else if (event.type === 'evidence') parentPort.postMessage({ evidence: event.evidence.kind });
 }

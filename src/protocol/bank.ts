@@ -89,7 +89,7 @@ interface DecodedMessage {
  * @example
  * ```ts
  * import { Bank, Dataset, defineSchema } from 'concordat';
- * import { type Input, loadSuite, reconcileOutcome } from 'concordat/protocol';
+ * import { type Input, loadSuite, reconcileOutcome, sealedTable } from 'concordat/protocol';
  * import { createTestConsortium } from 'concordat/sim';
  *
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
@@ -100,17 +100,17 @@ interface DecodedMessage {
  * // This host loses no message and never restarts, so it can ignore `timers` and `persist`.
  * const dataset = Dataset.fromObjects(schema, [{ id: 1 }, { id: 2 }]);
  * const queue = banks.map((_, index): [number, Input] => [index, { type: 'start', dataset }]);
- * const unanimousKeys: number[] = [];
+ * const results: string[] = [];
  * for (const [index, input] of queue) {
  *   const { send, output } = banks[index]!.step(input);
  *   for (const { to, bytes } of send) queue.push([to, { type: 'message', from: index, bytes }]);
  *   for (const event of output) {
- *     if (event.type === 'sealed') unanimousKeys.push(event.seal.totals.unanimous);
+ *     if (event.type === 'sealed') results.push(JSON.stringify(sealedTable(manifest, event).rows));
  *     if (event.type === 'reconcile')
  *       queue.push([index, { type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request) }]);
  *   }
  * }
- * console.log(unanimousKeys); // [ 2, 2, 2, 2 ]
+ * console.log(results.length, ...new Set(results)); // 4 [{"id":"1"},{"id":"2"}]
  * ```
  * @category Hosting a bank
  * @stable

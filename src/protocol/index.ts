@@ -17,12 +17,16 @@
  * @categoryDescription Receipts and evidence
  * Prove one row of a sealed result, or the fault of a bank, to an outsider.
  *
+ * @categoryDescription Partitions
+ * Set up the partitions of a large table, and divide rows among them.
+ *
  * @categoryDescription Overrides
  * Decide by signed agreement a key that the schema's rules leave open.
  */
 
 export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
 export type { ReconcileRequest } from '../data/outcome/request.js';
+export { partitionOf } from '../data/schema/partition.js';
 export { Bank, type BankOptions } from './bank.js';
 export { type ChainState, decodeChain, encodeChain } from './config/chain.js';
 export { type BankEntry, Manifest } from './config/manifest.js';
@@ -45,6 +49,7 @@ export {
 export { signRoot } from './seal/receipts/cose.js';
 export { ReceiptIssuer } from './seal/receipts/issuer.js';
 export type { Seal } from './seal/seal.js';
+export { sealedTable } from './seal/sealed-outcome.js';
 export { loadSuite } from './signing/load-suite.js';
 export type { Suite } from './signing/suite.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';

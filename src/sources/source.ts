@@ -96,11 +96,11 @@ export const BATCH_ROWS = 1024;
  * @category Reading
  * @experimental
  */
-export async function readSource(
-  schema: Schema,
+export async function readSource<S extends Schema>(
+  schema: S,
   source: Source,
   options: { readonly skipBadRows?: boolean } = {},
-): Promise<ReadTable> {
+): Promise<ReadTable<S>> {
   try {
     const table = new TableLoader(
       schema,

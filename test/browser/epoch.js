@@ -2,7 +2,7 @@
 import { Dataset, defineSchema, isConcordatError, verifySeal } from 'concordat';
 import { hash, merkle } from 'concordat/crypto';
 import { formatValue } from 'concordat/data';
-import { evidenceName, quorum, readManifest, readSeal } from 'concordat/protocol';
+import { loadManifest, ManifestSetup, readSeal, verifyEvidence } from 'concordat/protocol';
 import { adversaries, simulateDatasets } from 'concordat/sim';
 
 const schema = defineSchema({
@@ -47,7 +47,7 @@ export async function runEpoch() {
     ),
     forged: await refusal(() => verifySeal(manifest, { ...seal, canonical: flipped(seal.canonical) })),
     bls: report.cryptography.bls,
-    layers: [hash, merkle.root, evidenceName, quorum, readManifest, readSeal].every(
+    layers: [hash, merkle.root, loadManifest, ManifestSetup, readSeal, verifyEvidence].every(
       (each) => typeof each === 'function',
     ),
   };

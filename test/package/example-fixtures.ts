@@ -1,4 +1,9 @@
 // The files and servers that some examples in docstrings take for granted.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
+import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
+import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-server.js';
 
 /** The surroundings of a running example. */
 export interface Surroundings {
@@ -16,5 +21,32 @@ export interface Fixture {
   start(directory: string): Promise<Surroundings>;
 }
 
+const ACCOUNTS: TestTable = { types: { id: 'bigint', balance: 'decimal(18,2)' }, rows: [['1', '12.50']] };
+
+/** Returns a fixture that writes one file. */
+const file = (name: string, write: (path: string) => unknown): Fixture => ({
+  async start(directory) {
+    const path = join(directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    await write(path);
+    return {};
+  },
+});
+
 /** The fixtures, by the source file of the example. */
-export const FIXTURES: Readonly<Record<string, Fixture>> = {};
+export const FIXTURES: Readonly<Record<string, Fixture>> = {
+  'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
+  'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
+  'src/sources/readers/duckdb/open.ts': file('ledger.duckdb', (path) =>
+    inDuckdb(path, (db) => db.run(creation('accounts', ACCOUNTS))),
+  ),
+  'src/sources/readers/postgres/open.ts': {
+    lacks: POSTGRES_BIN ? undefined : 'PostgreSQL',
+    async start() {
+      const { url, client, stop } = await startPostgres();
+      await client.query(creation('accounts', ACCOUNTS));
+      return { env: { DATABASE_URL: url, PGPASSWORD: PASSWORD }, stop };
+    },
+  },
+  'src/zk/prover/prover.ts': file('ceremony/proving.zkey', (path) => writeFileSync(path, developmentZkey())),
+};

@@ -1,6 +1,6 @@
 import { rangeOf } from './key-range.js';
+import { readKey } from './row.js';
 import { buildSchema, type Schema, schemaError } from './schema.js';
-import { checkValue, type Value } from './value.js';
 
 /**
  * Divides a table's schema into k partitions, whose epochs can run in parallel. Every possible key belongs to
@@ -33,12 +33,14 @@ export function allPartitions(schema: Schema): Schema[] {
 }
 
 /**
- * Returns the index of the partition that a record belongs to.
+ * Returns the index of the partition that a row belongs to, so that a program can put it into the right dataset.
+ *
  * @param schema any of the partitions; for an undivided table the result is 0
- * @param values the record, in schema order
- * @throws `VALUE_INVALID` if a key field has an invalid value
+ * @param row an object with at least the key fields, in the forms that `Dataset.fromObjects` accepts
+ * @throws `VALUE_INVALID` if a key field is missing or invalid
+ * @category Partitions
+ * @experimental
  */
-export function partitionOf(schema: Schema, values: readonly Value[]): number {
-  for (const f of schema.keyIndexes) checkValue(schema.fields[f]!, values[f] ?? null);
-  return rangeOf(schema, values);
+export function partitionOf(schema: Schema, row: object): number {
+  return rangeOf(schema, readKey(schema, row));
 }

@@ -8,7 +8,7 @@ import type { Flatten, Refuse } from './definition.js';
 import type { Field } from './field.js';
 import type { Schema } from './schema.js';
 import { didYouMean } from './spelling.js';
-import { formatValue, readValue, type Value, valueError } from './value.js';
+import { checkValue, formatValue, readValue, type Value, valueError } from './value.js';
 
 /** The value of any field of a row. */
 export type FieldValue = bigint | string | boolean | Date | null;
@@ -206,6 +206,21 @@ export function readField(field: Field, row: object): Value {
   const isPresent = Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
   if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name]);
   return field.optional ? null : valueError(name, 'is missing');
+}
+
+/**
+ * Reads and checks the key fields of a row. The result has the order of the schema, with null for all other fields.
+ * @throws `ValueError`
+ */
+export function readKey({ fields, key }: Schema, row: unknown): Value[] {
+  if (!isRowObject(row))
+    valueError(key[0]!, `is missing: give an object with the key fields, not ${typeName(row)}`);
+  return fields.map((field) => {
+    if (!key.includes(field.name)) return null;
+    const value = readField(field, row);
+    checkValue(field, value);
+    return value;
+  });
 }
 
 /** Returns whether a value can be a row. Lists, maps and promises cannot: their contents are not properties. */

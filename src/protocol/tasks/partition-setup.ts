@@ -15,7 +15,7 @@ import { loadSuite } from '../signing/load-suite.js';
  * @param secrets the secret keys of one of its banks
  * @returns one public JSON document for each partition, to pass to {@link assemblePartitions}
  * @throws `PARTITIONS_MALFORMED` for the manifest of a whole table; `SETUP_SIGNER_UNKNOWN` if no bank has these keys
- * @category Creating a consortium
+ * @category Partitions
  * @experimental
  */
 export function signPartitions(manifest: Manifest, secrets: BankSecrets): object[] {
@@ -36,7 +36,7 @@ export function signPartitions(manifest: Manifest, secrets: BankSecrets): object
  * @param manifest the manifest that the banks passed to {@link signPartitions}
  * @param signatures the documents that it returned at all banks, as one list in any order
  * @throws {@link SetupError}; `PARTITIONS_MALFORMED` for the manifest of a whole table
- * @category Creating a consortium
+ * @category Partitions
  * @experimental
  */
 export async function assemblePartitions(

@@ -24,9 +24,9 @@ import { type BadRow, tableError } from './table-error.js';
  * @category Reading
  * @experimental
  */
-export interface ReadTable {
+export interface ReadTable<S extends Schema = Schema> {
   /** The records of all rows that were read. */
-  readonly dataset: Dataset;
+  readonly dataset: Dataset<S>;
   /** One-sentence notices about assumptions that were made, and about anything that a person should check. */
   readonly notices: readonly string[];
   /** The skipped rows, in file order. The list is always empty without `skipBadRows`. */
@@ -36,13 +36,13 @@ export interface ReadTable {
 }
 
 /** Loads the rows of any source into a dataset, with the rules and errors that `readCsv` documents. */
-export class TableLoader {
+export class TableLoader<S extends Schema = Schema> {
   readonly #header: ColumnMapping;
   readonly #rows: RowLoader;
   readonly #filter: RowFilter;
 
   constructor(
-    private readonly schema: Schema,
+    private readonly schema: S,
     private readonly info: TableInfo,
     dialect: Dialect,
     private readonly skipBadRows: boolean,
@@ -80,7 +80,7 @@ export class TableLoader {
     if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
   }
 
-  end(): ReadTable {
+  end(): ReadTable<S> {
     const { schema, info } = this;
     const dataset = this.#rows.end();
     this.#expectGood();

@@ -70,6 +70,14 @@ export interface SnarkProver extends Prover {
  * reach swap space.
  *
  * @throws {@link ZkError}, as proving does; a `PROOF_…` code for a key with an invalid point.
+ * @example
+ * ```ts
+ * import { openProver } from 'concordat/zk';
+ *
+ * // `concordat ceremony` has written this file. Pass the prover to `openBank` as its `prover`.
+ * const prover = await openProver({ keys: { file: 'ceremony/proving.zkey' }, workers: 2 });
+ * console.log(prover.key.bytes.length); // 1600
+ * ```
  * @category Proving
  * @experimental
  */

@@ -13,12 +13,13 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
-import { writeOutcome } from '../../../src/report/files/outcome-files.js';
+import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { signaturesJson } from '../../../src/report/files/tree-file.js';
 import { oprfFacts } from '../../../src/report/text/oprf-words.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
+import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
 import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';
@@ -142,7 +143,7 @@ describe('an epoch with OPRF outputs', () => {
     });
     const sealed = run(['1111', '1122', '3333', '4445']).sealed[0]!;
     const { seal } = sealed;
-    writeOutcome(folder.at('o'), { manifest, bank: 'a', sealed });
+    replaceDirectory(folder.at('o'), outcomeFiles({ manifest, bank: 'a', sealed }));
     folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
     const signatures = [0, 1, 2, 3].flatMap(
       (bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? [],

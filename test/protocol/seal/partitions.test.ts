@@ -34,7 +34,7 @@ describe('partitions of a schema', () => {
             () => Dataset.fromRecords(part, [[id]]),
             () => entryOf(part, encodeRecord(whole, [id])),
           ];
-          const isOwn = partitionOf(parts[0]!, [id]) === i;
+          const isOwn = partitionOf(parts[0]!, { id }) === i;
           if (isOwn) sizes[i]!++;
           for (const way of ways)
             if (isOwn) way();
@@ -59,7 +59,7 @@ describe('partitions of a schema', () => {
       'a',
       '\uff21',
     ]);
-    expect(['Z', 'a', '\u{1f600}'].map((id) => partitionOf(part!, [id]))).toEqual([0, 1, 2]);
+    expect(['Z', 'a', '\u{1f600}'].map((id) => partitionOf(part!, { id }))).toEqual([0, 1, 2]);
   });
 
   it.each([

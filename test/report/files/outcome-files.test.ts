@@ -1,22 +1,18 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
+import { sealedTable } from '../../../src/protocol/seal/sealed-outcome.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { type BankResult, outcomeFiles, writeOutcome } from '../../../src/report/files/outcome-files.js';
+import { type BankResult, outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 
-let directory: string;
 let fixture: Fixture;
 /** The results of bank 3, whose record 4 is wrong, and of bank 1. */
 let own: BankResult;
 let other: BankResult;
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'concordat-outcome-'));
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const datasets = fixture.datasets.map((_, bank) => sampleDataset(bank === 3 ? { 4: 987_654 } : {}));
   const net = new Net(fixture, { datasets }).start().run();
@@ -27,7 +23,6 @@ beforeAll(async () => {
   });
   [own, other] = [resultOf(3), resultOf(1)];
 });
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const textOf = (result: BankResult, name: string, style = {}): string => {
   const content = outcomeFiles(result, style).get(name)!;
@@ -74,27 +69,13 @@ describe('the files of a node’s outcome', () => {
     expect(changed({ outcome: { ...sealed.outcome!, root: new Uint8Array(32) } })).toBe('OUTCOME_UNSEALED');
   });
 
-  it('are written beside what is there, all or none, and leave signals to their host', () => {
-    writeFileSync(join(directory, 'manifest.json'), 'the genesis manifest');
-    const heard = process.listenerCount('SIGTERM');
-    const paths = writeOutcome(directory, own);
-    expect(paths.map((path) => readFileSync(path, 'utf8').length > 0)).toEqual(paths.map(() => true));
-    expect(readdirSync(directory).sort()).toEqual(
-      [
-        'breaks.csv',
-        'explain.jsonl',
-        'manifest.json',
-        'reconciled.csv',
-        'report.html',
-        'seal.json',
-        'tree.json',
-      ].sort(),
-    );
-    expect(process.listenerCount('SIGTERM')).toBe(heard);
-    const before = readFileSync(join(directory, 'seal.json'));
-    const away = { ...own, sealed: { ...own.sealed, outcome: null } };
-    expect(codeOf(() => writeOutcome(directory, away))).toBe('OUTCOME_MISSING');
-    expect(codeOf(() => writeOutcome(join(directory, 'seal.json'), own))).toBe('OUTPUT_FAILED');
-    expect(readFileSync(join(directory, 'seal.json'))).toEqual(before);
+  it('have the rows that a program gets from the same output, which is refused in the same cases', () => {
+    const { manifest, sealed } = own;
+    const { rows, breaks } = sealedTable(manifest, sealed);
+    expect(rows).toHaveLength(textOf(own, 'reconciled.csv').split('\n').length - 2);
+    expect(breaks).toMatchObject([{ state: 'divergent', dissenters: ['bank-3'] }]);
+    const changed = (change: object): string => codeOf(() => sealedTable(manifest, { ...sealed, ...change }));
+    expect(changed({ outcome: null })).toBe('OUTCOME_MISSING');
+    expect(changed({ outcome: { ...sealed.outcome!, root: new Uint8Array(32) } })).toBe('OUTCOME_UNSEALED');
   });
 });

@@ -48,7 +48,7 @@ export async function loadBuild(folder: string): Promise<Build> {
     data,
     protocol: await load('protocol'),
     sim: withCurrentNames(await load('sim')),
-    // Older builds export `readCsv` from `concordat/data`.
+    // The oldest builds export `readCsv` from `concordat/data`.
     sources: 'readCsv' in data ? data : await load('sources'),
   };
 }

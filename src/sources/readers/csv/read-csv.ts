@@ -58,7 +58,11 @@ export interface ReadCsvOptions {
  * @category Reading
  * @experimental
  */
-export function readCsv(schema: Schema, bytes: Uint8Array, options: ReadCsvOptions): ReadTable {
+export function readCsv<S extends Schema>(
+  schema: S,
+  bytes: Uint8Array,
+  options: ReadCsvOptions,
+): ReadTable<S> {
   const { file, skipBadRows = false, dialect = PLAIN_DIALECT } = options;
   if (bytes.length > MAX_TABLE_BYTES)
     tableError({ code: 'CSV_TOO_LARGE', file, line: null, what: 'file', limit: MAX_TABLE_BYTES });

@@ -48,7 +48,8 @@ const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateSt
  *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
  *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
- * const { dataset } = await readSource(schema, await openPostgres('postgres:///ledger', { table: 'accounts' }));
+ * const url = process.env.DATABASE_URL!; // such as postgres://bank@db.example/ledger, with the password in PGPASSWORD
+ * const { dataset } = await readSource(schema, await openPostgres(url, { table: 'accounts' }));
  * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
  * ```
  * @category Reading

@@ -27,7 +27,7 @@ import type { Source, SourceOptions } from '../../source.js';
  *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
  *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
- * const { dataset } = await readSource(schema, await openXlsx('accounts.xlsx', { sheet: 'Accounts' }));
+ * const { dataset } = await readSource(schema, await openXlsx('accounts.xlsx', { sheet: 'Book' }));
  * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
  * ```
  * @category Reading
