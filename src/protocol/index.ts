@@ -46,16 +46,16 @@ export {
   type SealDocument,
   sealDocument,
 } from './seal/documents.js';
-export { signRoot } from './seal/receipts/cose.js';
-export { ReceiptIssuer } from './seal/receipts/issuer.js';
+export { type RootSignature, signRoot } from './seal/receipts/cose.js';
 export type { Seal } from './seal/seal.js';
 export { sealedTable } from './seal/sealed-outcome.js';
 export { loadSuite } from './signing/load-suite.js';
 export type { Suite } from './signing/suite.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';
+export { createReceiptIssuer } from './tasks/issue-receipts.js';
 export { loadManifest } from './tasks/load-manifest.js';
 export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
 export { assemblePartitions, signPartitions } from './tasks/partition-setup.js';
 export { encodeEvidence, verifyEvidence } from './tasks/verify-evidence.js';
-export type { Effects, Input, Output } from './wire/effects.js';
+export type { Effects, Input, Output, SealedOutput } from './wire/effects.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

@@ -25,5 +25,5 @@ export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';
 export { readSource, type Source, type SourceOptions } from './source.js';
 export type { SourceError } from './source-error.js';
 export type { SourceRow } from './table/source-row.js';
-export type { TableError } from './table/table-error.js';
+export type { BadRow, TableError } from './table/table-error.js';
 export type { ReadTable } from './table/table-loader.js';

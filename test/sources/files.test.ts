@@ -285,6 +285,15 @@ it.each([
   await expect(openSource(folder.write('a.source.json', description))).rejects.toThrow(reason);
 });
 
+it('the format of a text file can be named, whatever its extension', async () => {
+  const statement = join(import.meta.dirname, '../../examples/statements/owner.sta');
+  const renamed = folder.write('statement.txt', readFileSync(statement, 'utf8'));
+  expect(await rowsOf(renamed, { format: 'mt940' })).toEqual(await rowsOf(statement));
+  const invalid = { code: 'SOURCE_INVALID' };
+  await expect(openSource(renamed, { format: 'toString' as never })).rejects.toMatchObject(invalid);
+  await expect(openSource(written('mac.xlsx'), { format: 'csv' })).rejects.toMatchObject(invalid);
+});
+
 it('a package that is missing is named', async () => {
   const missing = Promise.reject(Object.assign(new Error(), { code: 'ERR_MODULE_NOT_FOUND' }));
   await expect(importOptional('a', 'pg', missing)).rejects.toThrow('a: reading it needs: npm install pg');

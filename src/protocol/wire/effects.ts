@@ -246,7 +246,12 @@ export interface StepEffects<O> {
  */
 export type Effects = StepEffects<Output>;
 
-/** The output with which a bank reports a sealed epoch. */
+/**
+ * The output with which a bank reports a sealed epoch.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
 
 /** Collects the effects of one step, of a bank or of another state machine. */

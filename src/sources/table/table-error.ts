@@ -10,7 +10,12 @@ export interface BadCell {
   readonly reason: string;
 }
 
-/** A row of a table that was rejected. */
+/**
+ * A row that could not be read, with its place and the reason.
+ *
+ * @category Errors
+ * @experimental
+ */
 export interface BadRow {
   /** The name of the file, as given by the caller. */
   readonly file: string;

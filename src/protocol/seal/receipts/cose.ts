@@ -14,7 +14,10 @@ const RFC9162_SHA256 = 1;
 const SIGN1 = Uint8Array.of(0xd2);
 
 /**
- * A bank's signature on the sealed result root of an epoch. One signature serves all receipts of that epoch.
+ * One bank's signature of the root of a sealed result. A receipt carries f + 1 of them.
+ *
+ * @category Receipts and evidence
+ * @experimental
  */
 export interface RootSignature {
   /** The bank's index in the manifest. */
@@ -70,9 +73,13 @@ const toBeSigned = (sealed: SealedRoot, bank: number): Uint8Array =>
   encode(['Signature1', protectedHeader(sealed, bank), new Uint8Array(0), sealed.root]);
 
 /**
- * Signs the result root of an epoch for receipts. Returns null if the bank is not an executor of that epoch.
- * The signature need not be logged, because an epoch has only one sealed root.
- * @param seal a seal that the caller has verified, such as that of a `sealed` output
+ * Signs the root of a sealed result, so that receipts can be issued for it. Send the signature to the other banks: it
+ * is public, and need not be logged. Returns null if the bank is not among the 3f + 1 that sign this epoch's result.
+ *
+ * @param seal the seal of this bank's own `sealed` output. It is not verified here.
+ * @param bank this bank's index in the manifest
+ * @category Receipts and evidence
+ * @experimental
  */
 export function signRoot(
   manifest: Manifest,

@@ -1,0 +1,45 @@
+import { readKey } from '../../data/schema/row.js';
+import { formatValue } from '../../data/schema/value.js';
+import type { Manifest } from '../config/manifest.js';
+import type { RootSignature } from '../seal/receipts/cose.js';
+import { ReceiptIssuer } from '../seal/receipts/issuer.js';
+import { type ReceiptDocument, receiptError } from '../seal/receipts/receipt.js';
+import { sealedOutcome } from '../seal/sealed-outcome.js';
+import { loadSuite } from '../signing/load-suite.js';
+import type { SealedOutput } from '../wire/effects.js';
+
+/**
+ * Returns a function that issues receipts for one sealed epoch of a {@link Bank}. A receipt proves what the result
+ * says about one key, and shows no other row. Anybody with the manifest checks it with `verifyReceipt` of
+ * `concordat/verify`. Issuing needs no secret key, and no other bank learns of it.
+ *
+ * This call hashes every row once, and each receipt is then cheap. The returned function takes an object with the
+ * key fields. For a key that is not in the result it throws `RECEIPT_KEY_ABSENT` unless `absence` is set, because a
+ * proof of absence lets its reader test guesses of up to four neighbouring keys.
+ *
+ * @param sealed the `sealed` output of this bank
+ * @param signatures the results of {@link signRoot} at f + 1 or more banks. Invalid ones are ignored.
+ * @throws `RECEIPT_NOT_SIGNED` for too few valid signatures; the errors of {@link sealedTable}
+ * @category Receipts and evidence
+ * @experimental
+ */
+export async function createReceiptIssuer(
+  manifest: Manifest,
+  sealed: SealedOutput,
+  signatures: readonly RootSignature[],
+): Promise<(key: object, options?: { readonly absence?: boolean }) => ReceiptDocument> {
+  const { schema } = manifest;
+  const { rows, tree } = sealedOutcome(sealed);
+  if (!tree)
+    receiptError('RESULT_NOT_SEALED', 'the host computed its own root, so the result has no tree of rows');
+  const issuer = new ReceiptIssuer(
+    { manifest, seal: sealed.seal, rows, tree },
+    signatures,
+    await loadSuite(),
+  );
+  return (key, options) => {
+    const values = readKey(schema, key);
+    const texts = schema.keyIndexes.map((f) => formatValue(schema.fields[f]!, values[f]!));
+    return issuer.receipt(texts, options);
+  };
+}
