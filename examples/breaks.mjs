@@ -9,10 +9,16 @@
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bls } from 'concordat/crypto';
-import { Dataset, defineSchema, reconcileOutcome } from 'concordat/data';
+import { Dataset, defineSchema } from 'concordat';
 import { openLedger } from 'concordat/node';
-import { Bank, defaultSuite, manifestDocument, nextOverrideSet, signOverrideSet } from 'concordat/protocol';
+import {
+  Bank,
+  loadSuite,
+  manifestDocument,
+  nextOverrideSet,
+  reconcileOutcome,
+  signOverrideSet,
+} from 'concordat/protocol';
 import { createConsortium, memoisedSuite, Random } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
@@ -29,7 +35,7 @@ const schema = defineSchema({
     payee: { type: 'string', sensitive: true },
   },
 });
-const suite = memoisedSuite(defaultSuite(await bls.loadBls()));
+const suite = memoisedSuite(await loadSuite());
 const ids = ['north', 'south', 'east', 'west'];
 const { manifest, secrets } = createConsortium({
   name: 'clearing',

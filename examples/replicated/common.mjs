@@ -1,9 +1,8 @@
 // Shared by the programs in this folder: four members with real keys, and the payments that they submit.
-import { bls } from 'concordat/crypto';
-import { defaultSuite } from 'concordat/protocol';
+import { loadSuite } from 'concordat/protocol';
 import { createConsortium, Random } from 'concordat/sim';
 
-export const suite = defaultSuite(await bls.loadBls());
+export const suite = await loadSuite();
 // This is a dry run. In production every member generates its own keys: see docs/guides/first-consortium.md.
 export const { manifest, secrets } = createConsortium({
   name: 'Four',

@@ -93,7 +93,13 @@ export interface UnopenedVersions {
   readonly keys: number;
 }
 
-/** The result of an epoch. Two banks with the same request compute the same root. */
+/**
+ * The result of an epoch as one bank computed it. A host gets it from {@link reconcileOutcome} and passes it back to
+ * its bank. Once it is sealed, {@link sealedTable} gives its rows and breaks as objects.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface Outcome {
   /**
    * The result root, 32 bytes, which commits to the rows, the undecided keys, the totals and the opened
@@ -101,12 +107,12 @@ export interface Outcome {
    */
   readonly root: Uint8Array;
   /**
-   * The salt of the root, 32 bytes, which is needed to recompute it. Anyone who has the salt, the root and
+   * @internal The salt of the root, 32 bytes, which is needed to recompute it. Anyone who has the salt, the root and
    * all but a few rows can test guesses of the remaining rows.
    */
   readonly salt: Uint8Array;
   /**
-   * The data that is needed, besides `rows`, to rebuild the result's Merkle tree and make receipts. It is
+   * @internal The data that is needed, besides `rows`, to rebuild the result's Merkle tree and make receipts. It is
    * absent if the host computes its own root.
    */
   readonly tree?: TreeOpening;
@@ -117,37 +123,38 @@ export interface Outcome {
   /** The reconciled rows, in key-digest order. */
   readonly rows: readonly OutcomeRow[];
   /**
-   * The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
+   * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
    * what this bank is allowed to know of other banks' records.
    */
   readonly breaks: readonly Break[];
-  /** Numbers that differ from the agreed value within their field's tolerance. They are not breaks. */
+  /** @internal Numbers that differ from the agreed value within their field's tolerance. They are not breaks. */
   readonly tolerated?: readonly ToleratedDifference[];
   /**
-   * The banks whose versions of disputed keys should have been opened but could not be, in input order. Their
+   * @internal The banks whose versions of disputed keys should have been opened but could not be, in input order. Their
    * rate limit is lowered accordingly in later epochs. This does not prove a fault: on a slow network, an
    * honest bank's slices can also arrive too late to be listed in the attestations.
    */
   readonly unopened?: readonly UnopenedVersions[];
   /**
-   * OPRF elements of other banks' records. If this bank adopts those records, it need not request evaluations
+   * @internal OPRF elements of other banks' records. If this bank adopts those records, it need not request evaluations
    * for them.
    */
   readonly learnedElements?: readonly LearnedElement[];
-  /** The decision on each row of the conflict table, from which the breaks are derived. */
+  /** @internal The decision on each row of the conflict table, from which the breaks are derived. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
-  /** The explanations for the fields of settled and disputed keys. Unanimous keys have none. */
+  /** @internal The explanations for the fields of settled and disputed keys. Unanimous keys have none. */
   readonly explanations: readonly Explanation[];
 }
 
 /**
- * Computes the result of an epoch. Unanimous records are kept, and settled keys take their winner. For any
- * other key, its existence is decided first. A key that exists is then decided field by field from its opened
- * versions, using the host's function and the schema's rules. All remaining keys are undecided, and so are
- * closed rows, whatever this bank knows of them.
+ * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree are kept.
+ * Disputed ones are decided field by field, by the schema's rules and the custom ones. All other keys stay undecided.
  *
- * The function is pure, and deterministic if the host's rules are. Errors in those rules become breaks and
- * are never thrown. It is expensive for large tables, so run it outside the protocol core.
+ * It is pure, and takes time in proportion to the table. An error in a custom rule becomes a break and is not thrown.
+ *
+ * @param rules the custom rules, which must be deterministic and the same at every bank
+ * @category Hosting a bank
+ * @stable
  */
 export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRules = {}): Outcome {
   const { schema, table, statistics } = request;

@@ -6,58 +6,63 @@ import type { Schema } from '../schema/schema.js';
 import type { Override } from './override.js';
 
 /**
- * The data from which a bank computes the result of an epoch. Everything in it that affects the result is
- * fixed by the value that consensus decided.
+ * The agreed inputs of an epoch, from which {@link reconcileOutcome} computes the result. It contains records, so it is
+ * as confidential as the datasets.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export interface ReconcileRequest {
   /** The schema of the records, including the rules that resolve conflicts. */
   readonly schema: Schema;
   /** The fault tolerance f. */
   readonly faults: number;
-  /** Names of the inputs, in the order of the table's columns. */
+  /** The names of the banks whose records are reconciled. */
   readonly banks: readonly string[];
-  /** The records that are identical at all inputs, in key-digest order. */
+  /** @internal The records that are identical at all inputs, in key-digest order. */
   readonly common: readonly Entry[];
-  /** The agreed conflict table. */
+  /** @internal The agreed conflict table. */
   readonly table: ConflictTable;
-  /** The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled. */
+  /**
+   * @internal The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled.
+   */
   readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
   /**
-   * The opened versions of each row, at index `version − 1`, with null for a version that was not opened to
+   * @internal The opened versions of each row, at index `version − 1`, with null for a version that was not opened to
    * all. The winner of every settled row that is not closed is present. Every bank has the same versions.
    */
   readonly versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * For each input, the number of its versions that were due to be opened but that no bank could open. Every
+   * @internal For each input, the number of its versions that were due to be opened but that no bank could open. Every
    * bank has the same counts. It is omitted if they were not counted.
    */
   readonly unopened?: readonly number[];
-  /** The opened column statistics, or null if none were opened. Every bank has the same statistics. */
+  /** @internal The opened column statistics, or null if none were opened. Every bank has the same statistics. */
   readonly statistics: OpenedStatistics | null;
-  /** The agreed overrides, by the row that has their key's id. It is omitted if there are none. */
+  /** @internal The agreed overrides, by the row that has their key's id. It is omitted if there are none. */
   readonly overrides?: ReadonlyMap<ConflictRow, Override>;
   /**
-   * This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
+   * @internal This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
    * the result.
    */
   readonly local: ReadonlyMap<ConflictRow, Entry>;
   /**
-   * This bank's index in `banks`, or null if it is not an input. It is used to show the bank's own side of a
+   * @internal This bank's index in `banks`, or null if it is not an input. It is used to show the bank's own side of a
    * break.
    */
   readonly self?: number | null;
   /**
-   * The record of each input in each row, or null if it is unknown. Only a dry run has this, because it has
+   * @internal The record of each input in each row, or null if it is unknown. Only a dry run has this, because it has
    * all datasets. The records appear in breaks and do not affect the result.
    */
   readonly revealed?: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing guesses
+   * @internal The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing guesses
    * against the root alone.
    */
   readonly salt: Uint8Array;
   /**
-   * The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt can link a
+   * @internal The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt can link a
    * key to its id.
    */
   readonly idKey: Uint8Array;
