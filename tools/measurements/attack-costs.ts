@@ -11,8 +11,7 @@ import { loadBls } from '../../src/crypto/bls/load.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
@@ -118,11 +117,12 @@ function costOf(strategy: Adversary, bank: number) {
 
 const names =
   only?.split(',') ??
-  Object.keys(adversaries).filter((name) => !adversaries[name]!.description?.startsWith('private profile'));
+  Object.keys(adversaries).filter(
+    (name) => !resolveAdversary(name).description?.startsWith('private profile'),
+  );
 printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'buffered, bytes']);
 for (const name of names) {
-  const strategy = adversaries[name];
-  if (!strategy) throw new Error(`there is no strategy "${name}"`);
+  const strategy = resolveAdversary(name);
   const costs = [honestRun.schedule.at(-1)!, honestRun.schedule[0]!].map((bank) => costOf(strategy, bank));
   const max = (figure: 'views' | 'timeRatio' | 'buffered') => Math.max(...costs.map((cost) => cost[figure]));
   printRow([

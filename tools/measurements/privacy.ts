@@ -27,7 +27,7 @@ import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../../src/protocol/seal/seal.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { combineAdversaries } from '../../src/sim/adversaries/combine.js';
 import { guessingAttack } from '../../src/sim/adversaries/strategies/guessing.js';
@@ -215,7 +215,7 @@ function byzantineBanks(profile: Profile, banks: number[], strategies: string[])
       onEvaluated: (digest, element) => evaluated.set(toHex(digest), element),
     }),
   };
-  const strategy = combineAdversaries([...strategies.map((name) => adversaries[name]!), guesser]);
+  const strategy = combineAdversaries([...strategies.map((name) => resolveAdversary(name)), guesser]);
   const epochs = run(profile, new Map(banks.map((bank) => [bank, strategy])), (soFar) => {
     const led = soFar.findLast(({ chain }) => banks.includes(chain.schedule[0]!));
     if (profile !== 'private' || !led) return;

@@ -9,7 +9,7 @@
  */
 
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Adversary, AdversaryError } from './adversary.js';
+import { type Adversary, type AdversaryError, defineAdversary } from './adversary.js';
 import {
   beggar,
   certificateEcho,
@@ -57,82 +57,109 @@ const OPRF_ADVERSARIES = [greedyGuesser, guessedRecords, badServer, budgetThief,
 /** The names of the strategies that act only under the private profile. */
 export const OPRF_STRATEGIES: readonly string[] = OPRF_ADVERSARIES.map(({ name }) => name);
 
-/** The built-in strategies by name. */
-export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
-  Object.fromEntries(
-    [
-      silent,
-      crash,
-      falsify,
-      collude,
-      equivocate,
-      doubleVote,
-      delay,
-      replay,
-      lyingLeader,
-      garbageSketch,
-      withholdSlices,
-      corruptSlices,
-      splitSlices,
-      badShares,
-      falseAttestation,
-      censor,
-      twoFaced,
-      lateInclusion,
-      copycat,
-      feignedLack,
-      forgeStats,
-      amnesia,
-      splitBrain,
-      selectiveSend,
-      flood,
-      badEncoding,
-      forgeVrf,
-      grindSchedule,
-      staleCertificate,
-      forkSchedule,
-      disputeStorm,
-      falseHistory,
-      greedyLeader,
-      slowLeader,
-      earlySlicesFlood,
-      evidenceBomb,
-      beggar,
-      claimant,
-      lateClaimant,
-      twoNewViews,
-      keyLister,
-      keySplitter,
-      reticent,
-      drip,
-      confide,
-      heavyProof,
-      heavySlices,
-      paddedInclusionRequest,
-      longSketch,
-      straggler,
-      swapJustification,
-      splitVote,
-      privateVote,
-      certificateEcho,
-      falseAbridgement,
-      forgeProof,
-      falseRowCommitment,
-      withholdProof,
-      ...OPRF_ADVERSARIES,
-      staleRun,
-    ].map((adversary) => [adversary.name, adversary]),
-  ),
-);
+const BUILT_IN = {
+  silent,
+  crash,
+  falsify,
+  collude,
+  equivocate,
+  'double-vote': doubleVote,
+  delay,
+  replay,
+  'lying-leader': lyingLeader,
+  'garbage-sketch': garbageSketch,
+  'withhold-slices': withholdSlices,
+  'corrupt-slices': corruptSlices,
+  'split-slices': splitSlices,
+  'bad-shares': badShares,
+  'false-attestation': falseAttestation,
+  censor,
+  'two-faced': twoFaced,
+  'late-inclusion': lateInclusion,
+  copycat,
+  'feigned-lack': feignedLack,
+  'forge-stats': forgeStats,
+  amnesia,
+  'split-brain': splitBrain,
+  'selective-send': selectiveSend,
+  flood,
+  'bad-encoding': badEncoding,
+  'forge-vrf': forgeVrf,
+  'grind-schedule': grindSchedule,
+  'stale-certificate': staleCertificate,
+  'fork-schedule': forkSchedule,
+  'dispute-storm': disputeStorm,
+  'false-history': falseHistory,
+  'greedy-leader': greedyLeader,
+  'slow-leader': slowLeader,
+  'early-slices-flood': earlySlicesFlood,
+  'evidence-bomb': evidenceBomb,
+  beggar,
+  claimant,
+  'late-claimant': lateClaimant,
+  'two-new-views': twoNewViews,
+  'key-lister': keyLister,
+  'key-splitter': keySplitter,
+  reticent,
+  drip,
+  confide,
+  'heavy-proof': heavyProof,
+  'heavy-slices': heavySlices,
+  'padded-inclusion-request': paddedInclusionRequest,
+  'long-sketch': longSketch,
+  straggler,
+  'swap-justification': swapJustification,
+  'split-vote': splitVote,
+  'private-vote': privateVote,
+  'certificate-echo': certificateEcho,
+  'false-abridgement': falseAbridgement,
+  'forge-proof': forgeProof,
+  'false-row-commitment': falseRowCommitment,
+  'withhold-proof': withholdProof,
+  'greedy-guesser': greedyGuesser,
+  'guessed-records': guessedRecords,
+  'bad-server': badServer,
+  'budget-thief': budgetThief,
+  'old-key': oldKey,
+  'false-oprf-element': falseOprfElement,
+  'stale-run': staleRun,
+};
 
 /**
- * Looks up a built-in strategy by name. An `Adversary` object is returned unchanged.
- * @throws {@link AdversaryError} `ADVERSARY_UNKNOWN`, with the list of known names
+ * The name of a built-in strategy, such as `silent`, `falsify`, `equivocate` or `lying-leader`.
+ * @category Adversaries
+ * @stable
+ */
+export type AdversaryName = keyof typeof BUILT_IN;
+
+/**
+ * The built-in strategies for Byzantine banks, by name. Each has a `description`, which
+ * `concordat simulate --list-adversaries` prints.
+ *
+ * @example
+ * ```ts
+ * import { adversaries, defineAdversary, simulate } from 'concordat/sim';
+ *
+ * const late = defineAdversary({ ...adversaries.silent, name: 'late', trigger: ({ now }) => now > 100 });
+ * const { report } = await simulate({ banks: 4, records: 50, adversaries: [late] });
+ * console.log(report.agreement); // true
+ * ```
+ * @category Adversaries
+ * @stable
+ */
+export const adversaries: Readonly<Record<AdversaryName, Adversary>> = Object.freeze(BUILT_IN);
+
+/**
+ * Looks up a built-in strategy by name. A custom one is checked and returned unchanged.
+ * @throws {@link AdversaryError} `ADVERSARY_UNKNOWN`, with the list of known names, or `ADVERSARY_INVALID`
  */
 export function resolveAdversary(adversary: string | Adversary): Adversary {
-  if (typeof adversary !== 'string') return adversary;
+  if (typeof adversary !== 'string') {
+    defineAdversary(adversary);
+    return adversary;
+  }
   const known = Object.keys(adversaries);
-  const found = Object.hasOwn(adversaries, adversary) ? adversaries[adversary] : undefined;
+  const found = Object.hasOwn(adversaries, adversary) ? adversaries[adversary as AdversaryName] : undefined;
   if (!found)
     throw new ConcordatError<AdversaryError>(
       { code: 'ADVERSARY_UNKNOWN', name: adversary, known },

@@ -14,15 +14,20 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { Effects, Input } from '../../protocol/wire/effects.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
+import { type ProtocolMessage, type ProtocolMessageType, resigned } from './protocol-message.js';
 
 /** The errors for an unknown or invalid adversary. */
 export type AdversaryError =
   /** No built-in strategy has this name. `known` lists the valid names. */
   | { readonly code: 'ADVERSARY_UNKNOWN'; readonly name: string; readonly known: readonly string[] }
-  /** The definition of a strategy is incomplete. */
+  /** A custom strategy is malformed, or has misused its tools. */
   | { readonly code: 'ADVERSARY_INVALID'; readonly reason: string };
 
-/** A message that a Byzantine bank sends. */
+/**
+ * A message that a Byzantine bank sends.
+ * @category Adversaries
+ * @stable
+ */
 export interface AdversarialSend {
   /** The index of the receiver. */
   readonly to: number;
@@ -35,9 +40,14 @@ export interface AdversarialSend {
 /**
  * The state and the tools available to an attack while its bank handles one input, such as a message or a
  * timer.
+ * @category Adversaries
+ * @stable
  */
 export interface AttackContext {
-  /** The bank's real protocol core. It keeps running regardless of what the attack sends. */
+  /**
+   * The bank's real protocol core. It keeps running regardless of what the attack sends.
+   * @internal
+   */
   readonly bank: Bank;
   /** The bank's index in the manifest. */
   readonly index: number;
@@ -45,35 +55,66 @@ export interface AttackContext {
   readonly dataset: Dataset;
   /** The consortium's manifest. */
   readonly manifest: Manifest;
-  /** The bank's own secret keys. */
+  /** @internal The bank's own secret keys. */
   readonly secrets: BankSecrets;
-  /** The cryptographic suite of the simulation. */
+  /**
+   * The cryptographic suite of the simulation.
+   * @internal
+   */
   readonly suite: Suite;
   /** The indices of all Byzantine banks, including this one. They may collude. */
   readonly accomplices: readonly number[];
-  /** The input that the core is handling. */
+  /**
+   * The input that the core is handling.
+   * @internal
+   */
   readonly input: Input;
-  /** The decoded message of the input, or null if the input is not a well-formed message. */
+  /**
+   * The decoded message of the input, or null if the input is not a well-formed message.
+   * @internal
+   */
   readonly received: Message | null;
+  /** The type of the message that the bank is handling, or null if the input is a timer or anything else. */
+  readonly receivedType: ProtocolMessageType | null;
+  /** The sender and the bytes of the message that the bank is handling, or null. */
+  readonly incoming: { readonly from: number; readonly bytes: Uint8Array } | null;
   /** The number of inputs that this bank has had, including this one. */
   readonly step: number;
   /** The simulated time in milliseconds. */
   readonly now: number;
-  /** This bank's own random stream, derived from the seed. */
+  /** This bank's own random stream. Use no other randomness, so that the seed repeats the run. */
   readonly random: Random;
   /** The attack's state between inputs. Each bank has its own map. */
   readonly memory: Map<string, unknown>;
   /** Halts the bank permanently. Its core receives no further input. */
   stop(): void;
-  /** Decodes a message. */
+  /** @internal Built-in strategies see the full types of messages. */
   decode(bytes: Uint8Array): Message;
-  /** Encodes a message. */
+  /** Decodes a message. It throws a `ConcordatError` if the bytes are not a well-formed message. */
+  decode(bytes: Uint8Array): ProtocolMessage;
+  /** @internal */
   encode(message: Message): Uint8Array;
-  /** Signs any statement with this bank's key, bypassing the safety rules and the write-ahead log. */
+  /** Encodes a message with the signatures that it has. Those no longer verify if you changed what they cover. */
+  encode(message: ProtocolMessage): Uint8Array;
+  /**
+   * Signs a changed message with this bank's keys and encodes it, regardless of what the bank has signed
+   * before. It supports `new-view`, `commitment`, `sketch-request`, `sketch`, `draft`, `inclusion-request`,
+   * `acknowledgement`, `vote`, `want`, `fetch`, `release-request`, `common-sketch-request` and `result`.
+   * @throws `ADVERSARY_INVALID` for a message of another type
+   */
+  signAndEncode(message: ProtocolMessage): Uint8Array;
+  /**
+   * Signs any statement with this bank's key, bypassing the safety rules and the write-ahead log.
+   * @internal
+   */
   sign(statement: Statement): Uint8Array;
 }
 
-/** The information available to a strategy that alters a bank's records. */
+/**
+ * The information available to a strategy that alters a bank's records.
+ * @category Adversaries
+ * @stable
+ */
 export interface RecordsContext {
   /** The bank's index in the manifest. */
   readonly index: number;
@@ -88,9 +129,15 @@ export interface RecordsContext {
    * others' keys.
    */
   readonly datasets?: readonly Dataset[];
-  /** Whether proofs of statistics are required. */
+  /**
+   * Whether proofs of statistics are required.
+   * @internal
+   */
   readonly requiresProofs?: boolean;
-  /** Whether the profile is `private`. The dataset is still plain here; OPRF outputs are added afterwards. */
+  /**
+   * Whether the profile is `private`. The dataset is still plain here; OPRF outputs are added afterwards.
+   * @internal
+   */
   readonly isPrivate?: boolean;
 }
 
@@ -116,15 +163,23 @@ export interface CoreContext {
   readonly random: Random;
 }
 
-/** A Byzantine strategy: a set of optional hooks into one bank. Any strategy can be assigned to any bank. */
+/**
+ * A strategy for a Byzantine bank. The bank runs the real protocol, and the hooks change its records, the
+ * inputs that it handles, and the messages that it sends. Create one with {@link defineAdversary}.
+ * @category Adversaries
+ * @stable
+ */
 export interface Adversary {
-  /** The name used in reports and in the options of `simulate`. */
+  /** The name that reports show. */
   readonly name: string;
   /** A short description for help texts. */
   readonly description?: string;
-  /** Alters the bank's records before the epoch starts. */
+  /** Returns the dataset that the bank uses in an epoch in place of its true one. */
   readonly records?: (dataset: Dataset, context: RecordsContext) => Dataset;
-  /** Creates a replacement for the bank's core, which is used in all epochs. */
+  /**
+   * Creates a replacement for the bank's core, which is used in all epochs.
+   * @internal
+   */
   readonly core?: (context: CoreContext) => ByzantineCore;
   /**
    * Returns whether the bank's core receives an input. `attack` is not called for a dropped input. By default
@@ -142,29 +197,46 @@ export interface Adversary {
   readonly trigger?: (context: AttackContext) => boolean;
 }
 
+const HOOKS = ['records', 'accepts', 'attack', 'core', 'oprf'] as const;
+const MEMBERS: readonly string[] = ['name', 'description', 'trigger', ...HOOKS];
+
+function invalidAdversary(reason: string): never {
+  throw new ConcordatError<AdversaryError>(
+    { code: 'ADVERSARY_INVALID', reason },
+    `invalid adversary: ${reason}`,
+  );
+}
+
 /**
- * Defines a custom strategy, which can be used wherever the name of a built-in one is accepted.
+ * Defines a strategy for a Byzantine bank, which can be used wherever the name of a built-in one is accepted.
  *
+ * @throws `ADVERSARY_INVALID` if the strategy has no name, no hook, or an unknown member
  * @example
  * ```ts
- * const mute = defineAdversary({
- *   name: 'mute-after-a-second',
- *   attack: () => [],
- *   trigger: ({ now }) => now > 1000,
+ * import { defineAdversary, simulate } from 'concordat/sim';
+ *
+ * const neverVotes = defineAdversary({
+ *   name: 'never-votes',
+ *   attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => decode(bytes).type !== 'vote'),
  * });
+ * const { report } = await simulate({ banks: 4, records: 50, adversaries: [neverVotes] });
+ * console.log(report.agreement, report.violations.length); // true 0
  * ```
- * @throws {@link AdversaryError} `ADVERSARY_INVALID` if the strategy has no name or no hook
+ * @category Adversaries
+ * @stable
  */
 export function defineAdversary(adversary: Adversary): Adversary {
-  const invalid = (reason: string): never => {
-    throw new ConcordatError<AdversaryError>(
-      { code: 'ADVERSARY_INVALID', reason },
-      `invalid adversary: ${reason}`,
+  if (typeof adversary?.name !== 'string' || adversary.name === '') invalidAdversary('it has no name');
+  const unknown = Object.keys(adversary).find((member) => !MEMBERS.includes(member));
+  if (unknown !== undefined)
+    invalidAdversary(
+      `"${unknown}" is not a member; the members are name, description, records, accepts, attack and trigger`,
     );
-  };
-  if (typeof adversary.name !== 'string' || adversary.name === '') invalid('it has no name');
-  if (!adversary.attack && !adversary.records && !adversary.accepts && !adversary.core && !adversary.oprf)
-    invalid('it has none of `attack`, `records`, `accepts` and `core`');
+  for (const hook of [...HOOKS, 'trigger'] as const)
+    if (adversary[hook] !== undefined && typeof adversary[hook] !== 'function')
+      invalidAdversary(`\`${hook}\` is not a function`);
+  if (!HOOKS.some((hook) => adversary[hook]))
+    invalidAdversary('it has none of `attack`, `records` and `accepts`');
   return Object.freeze({ ...adversary });
 }
 
@@ -173,16 +245,24 @@ export function createAttackTools(
   manifest: Manifest,
   secrets: BankSecrets,
   suite: Suite,
-): Pick<AttackContext, 'decode' | 'encode' | 'sign'> {
+): Pick<AttackContext, 'decode' | 'encode' | 'sign' | 'signAndEncode'> {
   const codec = messageCodec(manifest.size);
+  const sign = (statement: Statement): Uint8Array => {
+    const digest = statementDigest(manifest.consortiumId, statement);
+    return BLS_STATEMENTS.has(statement.type)
+      ? suite.bls.sign(secrets.bls, digest)
+      : suite.identity.sign(secrets.identity, digest);
+  };
+  // A `ProtocolMessage` is a `Message` of which fewer fields are declared.
+  const whole = (message: Message | ProtocolMessage) => message as Message;
   return {
-    decode: (bytes) => decode(codec, bytes),
-    encode: (message) => encode(codec, message),
-    sign: (statement) => {
-      const digest = statementDigest(manifest.consortiumId, statement);
-      return BLS_STATEMENTS.has(statement.type)
-        ? suite.bls.sign(secrets.bls, digest)
-        : suite.identity.sign(secrets.identity, digest);
+    decode: (bytes) => decode(codec, bytes) as Message & ProtocolMessage,
+    encode: (message) => encode(codec, whole(message)),
+    sign,
+    signAndEncode(message) {
+      const signed = resigned(whole(message), manifest.size, sign);
+      if (!signed) invalidAdversary(`signAndEncode does not support messages of the type ${message.type}`);
+      return encode(codec, signed);
     },
   };
 }

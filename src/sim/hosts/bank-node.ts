@@ -39,7 +39,16 @@ export interface BankNodeOptions {
   /** The part of the {@link AttackContext} that the node cannot supply itself. Null for an honest bank. */
   readonly tools: Omit<
     AttackContext,
-    'bank' | 'dataset' | 'input' | 'received' | 'step' | 'now' | 'memory' | 'stop'
+    | 'bank'
+    | 'dataset'
+    | 'input'
+    | 'incoming'
+    | 'received'
+    | 'receivedType'
+    | 'step'
+    | 'now'
+    | 'memory'
+    | 'stop'
   > | null;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
@@ -234,6 +243,10 @@ export class BankNode extends Host {
         const message = input.type === 'message' ? read(input.bytes) : null;
         return message?.type === 'draft' ? { ...message, draft: wholeDraft(message.draft, this) } : message;
       },
+      get receivedType() {
+        return input.type === 'message' ? (read(input.bytes)?.type ?? null) : null;
+      },
+      incoming: input.type === 'message' ? input : null,
       step: ++this.#attackSteps,
       now: now(),
       memory: this.#attackMemory,

@@ -19,7 +19,7 @@ import type { Statement } from '../../../src/protocol/signing/statement.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
-import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -102,7 +102,7 @@ function epochUnder(
 }
 
 const distinct = (values: readonly Uint8Array[]): number => new Set(values.map(toHex)).size;
-const name = (adversary: string): Adversary => adversaries[adversary]!;
+const name = (adversary: string): Adversary => resolveAdversary(adversary);
 /** Whether what was sent in every moment is what the core wanted to send, messages of these types aside. */
 const changesOnly = (moments: readonly Moment[], ...types: MessageType[]): boolean =>
   moments.every(({ wanted, sent }) => {

@@ -4,7 +4,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
-import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import {
   type AdversarialSend,
   type Adversary,
@@ -26,7 +26,7 @@ export const DATASETS = generate({
   honest: [0, 1, 2, 3],
 });
 export const read = createMessageReader(BANKS);
-export const named = (adversary: string): Adversary => adversaries[adversary]!;
+export const named = (adversary: string): Adversary => resolveAdversary(adversary);
 
 export function simulation(
   byzantine: ReadonlyMap<number, Adversary> = new Map(),
@@ -71,6 +71,8 @@ export function contextOf(index: number, seed = 1, changes: Partial<AttackContex
     accomplices: [index],
     input: { type: 'timer', id: 'view' },
     received: null,
+    receivedType: null,
+    incoming: null,
     step: 1,
     now: 0,
     random: new Random(seed),
