@@ -1,14 +1,17 @@
 // Replicates account balances among four banks. One batch fails at its last payment and is rolled back, so it
 // appears only in the audit log. Run after `npm run build`.
-import { localTransports, ReplicaHost } from 'concordat/node';
-import { MemoryStore, replicaSetup, verifyAuditDocument } from 'concordat/replication';
-import { manifest, pay, secrets, suite, until } from './common.mjs';
+import { localTransport, openReplica } from 'concordat/node';
+import { MemoryStore, verifyAuditLog } from 'concordat/replication';
+import { manifest, names, pay, secrets, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
 
+const transport = localTransport(); // in production: `tlsTransport({ listen, peers })`
 const banks = await Promise.all(
-  localTransports(4).map((transport, index) =>
-    ReplicaHost.open({
-      ...replicaSetup('linear', { manifest, suite, index, secrets: secrets[index] }),
+  names.map((bank, i) =>
+    openReplica({
+      manifest,
+      bank,
+      secrets: secrets[i],
       machine,
       transport,
       store: new MemoryStore(), // in production: `await SqliteStore.open(file)` from concordat/sqlite
@@ -29,11 +32,11 @@ await banks[1].checkpoint();
 await until(() => banks.every(({ status }) => status.applied >= banks[1].status.applied));
 for (const [i, { state }] of banks.entries())
   console.log(
-    `${manifest.banks[i].id}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,
+    `${names[i]}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,
   );
 
 // `concordat verify --audit` checks this document when it is saved as JSON.
-const { records, certified } = verifyAuditDocument(banks[1].exportAudit(), manifest, suite);
+const { records, certified } = await verifyAuditLog(manifest, banks[1].exportAudit());
 const operations = records.flatMap(({ batches }) => batches).flatMap((batch) => batch.operations);
 console.log(`audit log: ${operations.length} operations, signed by a quorum: ${certified}`);
 for (const bank of banks) await bank.close();

@@ -1,62 +1,37 @@
-// Four processors confirm a platform's payments. A thief takes over the leader and orders a payment to
-// himself in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
-import { localTransports, ReplicaHost } from 'concordat/node';
-import { ENGINE_NAMES, MemoryStore, replicaSetup } from 'concordat/replication';
-import { manifest, pay, secrets, suite, until } from './common.mjs';
+// Four processors confirm a platform's payments. A thief takes over the leader and rewrites the payments that it
+// passes on, so that they go to him. The same attack runs on each replication engine. Run after `npm run build`.
+import { localTransport, openReplica } from 'concordat/node';
+import { MemoryStore } from 'concordat/replication';
+import { manifest, names, pay, secrets, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
 
-for (const engine of ENGINE_NAMES) {
-  const setups = secrets.map((own, index) =>
-    replicaSetup(engine, { manifest, suite, index, secrets: own, pace: 0.3 }),
-  );
-  const transports = localTransports(4);
+/** Replaces the payee in a message by the thief, whose name has the same length. */
+const rewritten = (bytes) =>
+  Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('"store"', '"thief"'), 'latin1');
+
+for (const engine of ['linear', 'pbft', 'raft']) {
   let compromised = null;
+  const network = localTransport();
+  const transport = {
+    links(membership) {
+      const links = network.links(membership);
+      const send = (to, bytes) => links.send(to, membership.bank === compromised ? rewritten(bytes) : bytes);
+      return { ...links, send };
+    },
+  };
   const processors = await Promise.all(
-    transports.map((transport, index) => {
-      const { sign, verify } = setups[index].authenticator;
-      return ReplicaHost.open({
-        ...setups[index],
-        // The compromised processor accepts any signature.
-        authenticator: { sign, verify: (...signed) => index === compromised || verify(...signed) },
-        machine,
-        transport,
-        store: new MemoryStore(),
-      });
-    }),
+    names.map((bank, i) =>
+      openReplica({ manifest, bank, secrets: secrets[i], engine, machine, transport, store: new MemoryStore() }),
+    ),
   );
   await until(() => processors.some(({ status }) => status.role === 'leader'));
-  compromised = processors.findIndex(({ status }) => status.role === 'leader');
-  const platform = processors[(compromised + 1) % 4];
+  const leader = processors.findIndex(({ status }) => status.role === 'leader');
+  compromised = names[leader];
 
-  // The thief poses as a third member, but has only the key of the compromised processor. He hands that
-  // processor the forged payment.
-  const victim = (compromised + 2) % 4;
-  const thief = await ReplicaHost.open({
-    ...setups[victim],
-    authenticator: setups[compromised].authenticator,
-    machine,
-    log: 'new',
-    store: new MemoryStore(),
-    transport: {
-      start: async () => {},
-      send: (to, bytes) => to === compromised && transports[victim].send(to, bytes),
-      stop: async () => {},
-    },
-  });
-  thief.submit([pay('platform', 'thief', 500)]).catch(() => {});
-  await until(
-    () => processors[compromised].status.pending.batches > 0 || balance(platform.state, 'thief') > 0,
-  );
-  await thief.close();
-
-  let confirmed = 0;
-  for (const [i, amount] of [120, 80, 40].entries()) {
-    const payment = pay('platform', 'merchant', amount);
-    const [outcome] = await platform.submit([payment], { idempotencyKey: `order-${i}` });
-    if (outcome.type === 'done') confirmed++;
-  }
-  console.log(
-    `${engine}: ${confirmed} payments confirmed; the thief has ${balance(platform.state, 'thief')}`,
-  );
+  const platform = processors[(leader + 1) % 4];
+  platform.submit([pay('platform', 'store', 500)]).catch(() => {});
+  await until(() => balance(platform.state, 'platform') < 1000);
+  const [store, thief] = ['store', 'thief'].map((account) => balance(platform.state, account));
+  console.log(`${engine}: the store has ${store}; the thief has ${thief}`);
   for (const processor of processors) await processor.close();
 }

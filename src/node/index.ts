@@ -6,7 +6,6 @@
  */
 
 export type { SealedOutput } from '../protocol/wire/effects.js';
-export type { ReplicaHostStatus } from '../replication/host/hosted-replica.js';
 export { StorageFault } from './datasets/page-file.js';
 export {
   type DatasetStorageError,
@@ -14,7 +13,6 @@ export {
   type ReadDatasetResult,
   readDataset,
 } from './datasets/read-dataset.js';
-export { type SharedTransport, shareTransport } from './host/channels.js';
 export { type Clock, nodeClock } from './host/clock.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { Node, type NodeOptions } from './host/node.js';
@@ -48,19 +46,19 @@ export type {
 } from './oprf/types.js';
 export { Cosigner } from './post-quantum/cosigner.js';
 export { loadPostQuantum } from './post-quantum/schemes.js';
+export type { Ballot, HostedDecision } from './replication/decision-host.js';
+export { localTransport } from './replication/local-transports.js';
 export {
-  type Ballot,
-  DecisionHost,
-  type DecisionHostError,
-  type DecisionHostOptions,
-  type HostedDecision,
-} from './replication/decision-host.js';
-export { localTransports } from './replication/local-transports.js';
+  type DecisionsHandle,
+  type OpenDecisionsOptions,
+  openDecisions,
+} from './replication/open-decisions.js';
 export {
-  ReplicaHost,
-  type ReplicaHostOptions,
-  type SuccessorOptions,
-} from './replication/replica-host.js';
+  type OpenReplicaOptions,
+  openReplica,
+  type ReplicaEvent,
+  type ReplicaHandle,
+} from './replication/open-replica.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';

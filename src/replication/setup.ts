@@ -6,26 +6,38 @@
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { Manifest } from '../protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../protocol/config/parameters.js';
 import type { Role } from '../protocol/config/roles.js';
+import { choiceOption, expectKnownOptions } from '../protocol/local/option-error.js';
 import { countingSuite } from '../protocol/signing/counting-suite.js';
+import { loadSuite } from '../protocol/signing/load-suite.js';
 import type { Suite } from '../protocol/signing/suite.js';
 import { type Authenticator, countedAuthenticator, identityAuthenticator } from './engine/authenticator.js';
 import type { EngineError, EngineFactory } from './engine/engine.js';
 import { isCertified } from './linear/checkpoints.js';
 import { votersOf } from './linear/context.js';
+import { verifyLinearProof } from './linear/evidence.js';
 import { linear } from './linear/linear.js';
 import { type AuditChecks, checkAudit, type VerifiedAudit } from './operations/audit-export.js';
 import type { LogConfiguration } from './operations/configuration.js';
 import { isSignedByQuorum } from './pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from './pbft/context.js';
 import { pbft } from './pbft/pbft.js';
-import { PbftCommittee } from './pbft/statements.js';
+import { PbftCommittee, verifyPbftProof } from './pbft/statements.js';
 import { raft } from './raft/raft.js';
 
 /** The names of the built-in engines. */
-export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
-/** One of {@link ENGINE_NAMES}. */
-export type EngineName = (typeof ENGINE_NAMES)[number];
+export const ENGINE_NAMES: readonly EngineName[] = ['linear', 'pbft', 'raft'];
+/**
+ * The consensus protocol that orders the operations.
+ *
+ * - `linear` tolerates fewer than a third of Byzantine banks, with a linear number of messages and BLS certificates.
+ * - `pbft` tolerates the same, with two message delays fewer and a quadratic number of messages (Castro and Liskov, 1999).
+ * - `raft` tolerates fewer than half of crashed banks, and **no** Byzantine one (Ongaro and Ousterhout, 2014).
+ * @category Running a replica
+ * @experimental
+ */
+export type EngineName = 'linear' | 'pbft' | 'raft';
 
 /** The options of {@link replicaSetup}: one bank of a consortium. */
 export interface SetupOptions {
@@ -68,6 +80,9 @@ export interface ReplicaSetup {
   readonly engineWork: { readonly signatures: number; readonly verifications: number };
 }
 
+/** Returns the multiplier for the engines' timeouts that follows from a manifest's Δ. */
+export const paceOf = (manifest: Manifest): number => manifest.parameters.delta / DEFAULT_PARAMETERS.delta;
+
 type PublicKeys = Pick<SetupOptions, 'manifest' | 'suite'>;
 
 const signerFor = ({ manifest, suite }: PublicKeys, purpose: string, secretKey: Uint8Array): Authenticator =>
@@ -80,6 +95,8 @@ const logPurpose = (engine: string): string => `operations/${engine}/1`;
 interface EngineKind {
   create(options: SetupOptions, ms: (usual: number) => number): Pick<ReplicaSetup, 'engine' | 'engineWork'>;
   checkpointVerifier(keys: PublicKeys): AuditChecks['isProven'];
+  /** Returns the index of the replica that the proof shows to be faulty, or null. */
+  provenFaulty(keys: PublicKeys, proof: Uint8Array): number | null;
 }
 
 const PBFT_TIMEOUTS = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange', 'retransmit'] as const;
@@ -96,6 +113,7 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
       ({ manifest, suite }) =>
       (checkpoint) =>
         isCertified(votersOf(manifest), suite.bls, checkpoint),
+    provenFaulty: ({ manifest, suite }, proof) => verifyLinearProof({ manifest, bls: suite.bls }, proof),
   },
   pbft: {
     create(options, ms) {
@@ -105,6 +123,7 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
     },
     checkpointVerifier: (keys) => (checkpoint) =>
       isSignedByQuorum(new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1')), checkpoint),
+    provenFaulty: (keys, proof) => verifyPbftProof(proof, verifierFor(keys, 'pbft/1'))?.replica ?? null,
   },
   raft: {
     create: (_, ms) => ({
@@ -112,6 +131,7 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
       engineWork: { signatures: 0, verifications: 0 },
     }),
     checkpointVerifier: () => null,
+    provenFaulty: () => null,
   },
 };
 
@@ -177,4 +197,44 @@ export function verifyAuditDocument(
         }
       : null;
   });
+}
+
+/**
+ * Verifies an exported audit log offline: the exporter's signature, the hash chain of the records, and the
+ * checkpoint at which they end. Before you rely on it, check `certified` and `complete`: an export verifies
+ * even if it lacks the beginning of the log, and one from a Raft log rests on the exporter's word alone.
+ *
+ * @param manifest the manifest under which the log was exported
+ * @param document untrusted parsed JSON
+ * @param options `predecessors` are the earlier manifests of the log, oldest first
+ * @throws `AuditExportError`, `AUDIT_BROKEN`, or an encoding error
+ * @category Auditing
+ * @experimental
+ */
+export async function verifyAuditLog(
+  manifest: Manifest,
+  document: unknown,
+  options: { readonly predecessors?: readonly Manifest[] } = {},
+): Promise<VerifiedAudit> {
+  expectKnownOptions(options, { predecessors: true });
+  return verifyAuditDocument(document, manifest, await loadSuite(), options.predecessors);
+}
+
+/**
+ * Verifies offline the `proof` of a replica's `evidence` event: that a bank signed two conflicting votes. A proof
+ * does not show intent, because a bank that lost its log may do the same. Raft signs no votes, so it has no proofs.
+ *
+ * @returns the name of the faulty bank, or null if the bytes prove nothing under this manifest and engine
+ * @throws `OPTION_INVALID` for an unknown engine
+ * @category Auditing
+ * @experimental
+ */
+export async function verifyReplicaEvidence(
+  manifest: Manifest,
+  engine: EngineName,
+  proof: Uint8Array,
+): Promise<string | null> {
+  const kind = ENGINE_KINDS[choiceOption('engine', engine, ENGINE_NAMES)];
+  const index = kind.provenFaulty({ manifest, suite: await loadSuite() }, proof);
+  return index === null ? null : manifest.banks[index]!.id;
 }

@@ -58,8 +58,16 @@ export interface DecisionHostOptions
   readonly checkLogSize?: (bytes: number) => void;
 }
 
-/** A vote that a {@link DecisionHost} casts for its bank. */
-export interface Ballot extends Pick<DecisionOptions, 'id' | 'subject'> {
+/**
+ * A bank's vote on a question.
+ * @category Replication
+ * @experimental
+ */
+export interface Ballot {
+  /** The id of the question, 1 to 128 bytes. The first vote binds it to its subject for good. */
+  readonly id: string;
+  /** The text that the banks sign, up to 4,096 bytes. Use a digest for anything longer. */
+  readonly subject: string;
   /** The bank's choice. If an earlier attempt locked the bank to a choice, it votes for that one instead. */
   readonly choice: DecisionChoice;
   /** A justification of up to 256 bytes, which is signed and public. */
@@ -76,7 +84,11 @@ export interface Ballot extends Pick<DecisionOptions, 'id' | 'subject'> {
   readonly neverVoted?: boolean | undefined;
 }
 
-/** The state of a decision at a {@link DecisionHost}. */
+/**
+ * The state of a decision at a running bank. Banks are given by their index in the manifest.
+ * @category Replication
+ * @experimental
+ */
 export interface HostedDecision extends DecisionResult {
   /** The latest attempt that f + 1 banks are known to have reached, or 1. If it is above `attempt`, vote in it. */
   readonly invited: number;

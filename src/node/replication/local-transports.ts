@@ -1,4 +1,6 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Transport } from '../host/transport.js';
+import type { LinkSource } from './membership.js';
 
 /**
  * Creates one in-process transport for each of `hosts` hosts, for dry runs and tests. A message to a host
@@ -11,4 +13,22 @@ export function localTransports(hosts: number): readonly Transport[] {
     send: (to, bytes) => void setImmediate(() => receivers.get(to)?.(index, bytes)),
     stop: () => void receivers.delete(index),
   }));
+}
+
+/**
+ * Creates a transport in memory for the replicas and decisions of several banks in one process, for tests and
+ * examples. Give all banks the same one. A message to a bank that is not running is lost.
+ * @category Replication
+ * @experimental
+ */
+export function localTransport(): LinkSource {
+  const byManifest = new Map<string, readonly Transport[]>();
+  return {
+    links({ manifest, bank }) {
+      const id = toHex(manifest.consortiumId);
+      const transports = byManifest.get(id) ?? localTransports(manifest.size);
+      byManifest.set(id, transports);
+      return transports[manifest.indexOf(bank)]!;
+    },
+  };
 }

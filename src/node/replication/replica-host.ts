@@ -1,10 +1,12 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { expectKnownOptions } from '../../protocol/local/option-error.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
 import {
   HostedReplica,
   type HostedReplicaOptions,
   type HostInput,
+  type HostOutput,
   type ReplicaHostStatus,
 } from '../../replication/host/hosted-replica.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
@@ -35,7 +37,10 @@ export interface ReplicaHostOptions extends Omit<HostedReplicaOptions, 'random'>
 }
 
 /** A bank's setup and links under a successor manifest. */
-export type SuccessorOptions = ReplicaSetup & Pick<ReplicaHostOptions, 'transport'>;
+export interface SuccessorOptions extends ReplicaSetup, Pick<ReplicaHostOptions, 'transport'> {
+  /** Called when the successor has come into force, between the outputs under the old manifest and the new. */
+  readonly onSwitch?: () => void;
+}
 
 interface Waiter {
   readonly resolve: (outcomes: readonly OperationOutcome[]) => void;
@@ -56,8 +61,8 @@ export class ReplicaHost {
   readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [];
   /** The links under the manifest in force. */
   #transport: Transport;
-  /** The links under each successor to which the replica may still move, by the successor's id. */
-  readonly #successorTransports = new Map<Uint8Array, Transport>();
+  /** Each successor to which the replica may still move, by its id. */
+  readonly #successors = new Map<Uint8Array, SuccessorOptions>();
   /** Settles when the links under earlier manifests have stopped. */
   #retired: Promise<unknown> = Promise.resolve();
   /** The callers that wait for a result, by ticket. */
@@ -152,6 +157,7 @@ export class ReplicaHost {
     options: SubmitOptions = {},
   ): Promise<readonly OperationOutcome[]> {
     return new Promise((resolve, reject) => {
+      expectKnownOptions(options, { idempotencyKey: true, atomic: true });
       const submission = { ...options, operations: operations.map(completeOperation) };
       const ticket = this.#nextTicket++;
       this.#waiters.set(ticket, { resolve, reject });
@@ -200,14 +206,14 @@ export class ReplicaHost {
       await new Promise((resolve, reject) => {
         const ticket = this.#nextTicket++;
         this.#waiters.set(ticket, { resolve, reject });
-        if (transport) this.#successorTransports.set(id, transport);
+        if (next) this.#successors.set(id, next);
         this.#enqueue({ type: 'reconfigure', ticket, successor: { id, banks, setup } });
       });
     } catch (error) {
       await transport?.stop();
       throw error;
     } finally {
-      this.#successorTransports.delete(id);
+      this.#successors.delete(id);
     }
   }
 
@@ -223,7 +229,7 @@ export class ReplicaHost {
   async close(): Promise<void> {
     this.#inbox.push({ type: 'close' });
     this.#step();
-    const transports = [this.#transport, ...this.#successorTransports.values()];
+    const transports = [this.#transport, ...[...this.#successors.values()].map((next) => next.transport)];
     await Promise.all([this.#retired, ...transports.map((transport) => transport.stop())]);
   }
 
@@ -248,7 +254,7 @@ export class ReplicaHost {
   /** Switches to the links under the successor, and stops the old ones. */
   #switchLinks(manifest: Uint8Array): void {
     this.#retired = Promise.allSettled([this.#retired, this.#transport.stop()]);
-    this.#transport = this.#successorTransports.get(manifest)!;
+    this.#transport = this.#successors.get(manifest)!.transport;
   }
 
   /** Queues an input. All inputs of one turn of the event loop are handled in one step. */
@@ -259,10 +265,8 @@ export class ReplicaHost {
   #step(): void {
     if (this.#inbox.length === 0) return;
     const { send, timers, output } = this.#hosted.step(this.#inbox.splice(0));
-    const events: ReplicaOutput[] = [];
     for (const event of output) {
-      if (event.type === 'replica') events.push(event.event);
-      else if (event.type === 'answered') this.#takeWaiter(event.ticket).resolve(event.outcomes);
+      if (event.type === 'answered') this.#takeWaiter(event.ticket).resolve(event.outcomes);
       else if (event.type === 'rejected') this.#takeWaiter(event.ticket).reject(event.error);
       else if (event.type === 'reconfigured') this.#switchLinks(event.manifest);
       else if (event.type === 'failed') this.options.onFailure?.(event.failure);
@@ -275,16 +279,32 @@ export class ReplicaHost {
       for (const { to, bytes } of send) this.#transport.send(to, bytes);
       for (const event of output)
         if (event.type === 'to-successor')
-          this.#successorTransports.get(event.manifest)?.send(event.to, event.bytes);
+          this.#successors.get(event.manifest)?.transport.send(event.to, event.bytes);
       for (const { id, after } of timers)
         this.#timers.set(id, after, () => this.#enqueue({ type: 'timer', id }));
       if (this.#hosted.hasWork) this.#enqueue({ type: 'work' });
-      this.#metrics.observe(performance.now(), events);
-      this.options.onOutput?.(events);
+      this.#report(output);
     } catch (failure) {
       this.#inbox.unshift({ type: 'abort', failure });
       this.#step();
     }
+  }
+
+  /** Reports the replica's outputs in groups, each of which belongs to one manifest. */
+  #report(output: readonly HostOutput[]): void {
+    const events: ReplicaOutput[] = [];
+    const flush = (): void => {
+      const group = events.splice(0);
+      this.#metrics.observe(performance.now(), group);
+      this.options.onOutput?.(group);
+    };
+    for (const event of output) {
+      if (event.type === 'replica') events.push(event.event);
+      if (event.type !== 'reconfigured') continue;
+      flush();
+      this.#successors.get(event.manifest)?.onSwitch?.();
+    }
+    flush();
   }
 
   #takeWaiter(ticket: number): Waiter {

@@ -10,10 +10,9 @@ import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../protocol/config/parameters.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { membershipFault, unfitSuccessor } from '../../replication/host/reconfiguration.js';
-import { type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
+import { paceOf, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import { shareTransport } from '../host/channels.js';
 import { lingerMs } from '../host/wait.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
@@ -60,7 +59,7 @@ export function nodeReplicaSetup(
     suite,
     secrets,
     index: manifest.indexOf(config.bank),
-    pace: manifest.parameters.delta / DEFAULT_PARAMETERS.delta,
+    pace: paceOf(manifest),
   });
 }
 

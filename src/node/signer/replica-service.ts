@@ -1,17 +1,19 @@
 import { setImmediate } from 'node:timers/promises';
 import { decode, encode, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
+import { paceOf, replicaSetup } from '../../replication/setup.js';
 import type { ReplicaStore } from '../../replication/state/store.js';
 import { signerError } from '../host/signer.js';
 import { replicaRequestCodec } from '../host/signer-requests.js';
-import { ReplicaHost, type ReplicaHostOptions } from '../replication/replica-host.js';
+import type { OpenReplicaOptions } from '../replication/open-replica.js';
+import { ReplicaHost } from '../replication/replica-host.js';
 import type { ServiceContext, SignerService } from './service.js';
 
 /** The options of {@link replicaService}. The caller is responsible for closing the store. */
 export interface ReplicaServiceOptions
-  extends Omit<
-    ReplicaHostOptions,
-    'index' | 'replicas' | 'consortium' | 'transport' | 'clock' | 'onOutput' | 'onFailure'
+  extends Pick<
+    OpenReplicaOptions,
+    'machine' | 'store' | 'engine' | 'predecessors' | 'checkpointInterval' | 'keyRetention'
   > {
   /**
    * Decides whether the host may submit this operation for the bank. It must return `true` synchronously: a
@@ -36,8 +38,7 @@ export function expectRecordIntact({ lost }: ServiceContext, service: string): v
 /**
  * Returns the signer service `replica`, which runs the operations log on any engine. The signer executes
  * operations itself, so it never signs a checkpoint supplied by the host.
- * @param setUp returns `replicaSetup(engine, context)` plus the state machine, `permit` and a store in the
- * context's folder
+ * @param setUp returns the state machine, `permit`, and a store in the context's folder
  */
 export function replicaService(
   setUp: (context: ServiceContext) => ReplicaServiceOptions | Promise<ReplicaServiceOptions>,
@@ -46,19 +47,20 @@ export function replicaService(
     name: 'replica',
     async open(context) {
       expectRecordIntact(context, 'replica');
-      const { manifest, index, transport, clock, onFailure } = context;
+      const { manifest, index, secrets, suite, transport, clock, onFailure } = context;
       const options = await setUp(context);
       const { store, found, position } = withPosition(options.store);
       context.resume(found);
+      const { engine = 'linear', predecessors = [], checkpointInterval, keyRetention } = options;
       const host = await ReplicaHost.open({
-        ...options,
+        ...replicaSetup(engine, { manifest, predecessors, index, secrets, suite, pace: paceOf(manifest) }),
+        machine: options.machine,
+        ...(checkpointInterval !== undefined && { interval: checkpointInterval }),
+        ...(keyRetention !== undefined && { keyRetention }),
         store,
-        index,
         transport,
         clock,
         onFailure,
-        replicas: manifest.size,
-        consortium: options.configuration?.predecessors[0]?.id ?? manifest.consortiumId,
         onOutput: (output) => {
           for (const event of output) if (event.type !== 'task') context.emit(event);
         },

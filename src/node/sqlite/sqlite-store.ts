@@ -1,7 +1,11 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
 
-/** The errors from opening an SQLite store. */
+/**
+ * The errors from opening an SQLite store.
+ * @category Stores
+ * @experimental
+ */
 export type SqliteError =
   /** The optional package is missing, or not built for this machine. */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
@@ -47,6 +51,17 @@ const toUint8Array = (bytes: unknown): Uint8Array => {
  * A transaction survives the death of the process once it returns, and a power failure after the next
  * {@link SqliteStore.sync}, provided that the disk honours syncs. The
  * store does not detect tampering; the replica does when it reads.
+ *
+ * @example
+ * ```ts
+ * import { SqliteStore } from 'concordat/sqlite';
+ *
+ * const store = await SqliteStore.open('replica.db'); // Pass it to `openReplica` as `store`.
+ * console.log(store.get('app/missing')); // null
+ * store.close();
+ * ```
+ * @category Stores
+ * @experimental
  */
 export class SqliteStore implements ReplicaStore {
   readonly #get: Statement;

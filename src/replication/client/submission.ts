@@ -10,7 +10,11 @@ import {
 } from '../operations/operation.js';
 import type { OperationOutcome } from '../operations/outcome.js';
 
-/** The options of a submission. */
+/**
+ * The options of a submission.
+ * @category Running a replica
+ * @experimental
+ */
 export interface SubmitOptions {
   /**
    * A name that the caller chooses, under which the operations are executed at most once. Submitting them
@@ -28,7 +32,11 @@ export interface Submission extends SubmitOptions {
   readonly operations: readonly Operation[];
 }
 
-/** A replica's knowledge of a submission of its own bank. */
+/**
+ * The status of a submission, as far as the submitting bank's replica knows it.
+ * @category Running a replica
+ * @experimental
+ */
 export type SubmissionStatus =
   /** The submission was executed with these outcomes, one for each operation. This is final. */
   | { readonly status: 'executed'; readonly outcomes: readonly OperationOutcome[] }
@@ -43,6 +51,8 @@ export type SubmissionStatus =
 /**
  * The reason why a submission has no outcomes. Only after `SUBMISSION_UNKNOWN` may the call have had an
  * effect, or still have one.
+ * @category Running a replica
+ * @experimental
  */
 export type SubmissionError =
   /** The operations can never fit in a batch. `what` is the exceeded limit: `operations` or `bytes`. */

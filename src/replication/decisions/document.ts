@@ -28,7 +28,11 @@ export interface DecisionSummary extends DecisionTerms {
   readonly faulty: readonly string[];
 }
 
-/** A decision's record as JSON. `canonical` is authoritative, and the summary must match it. */
+/**
+ * The signed outcome of a decision as JSON. `canonical` is authoritative, and the other members must match it.
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionDocument extends DecisionSummary {
   /** Identifies the kind of document. */
   readonly format: 'concordat-decision';
@@ -38,7 +42,11 @@ export interface DecisionDocument extends DecisionSummary {
   readonly canonical: string;
 }
 
-/** The contents of a verified {@link DecisionDocument}. */
+/**
+ * The contents of a verified {@link DecisionDocument}.
+ * @category Decisions
+ * @experimental
+ */
 export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
   /** Whether one process generated all keys, in which case the document proves nothing to others. */
   readonly dryRun: boolean;
@@ -63,7 +71,12 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   };
 }
 
-/** Returns the JSON document for a record, such as a decision's `result`, without verifying it. */
+/**
+ * Returns the JSON document of a `DecisionResult`, without verifying it. Use it to export the proofs
+ * against faulty banks from a decision that has no certificate.
+ * @category Decisions
+ * @experimental
+ */
 export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
   const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
   return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };
@@ -76,7 +89,9 @@ export function decisionDocument(manifest: Manifest, record: DecisionRecord): De
  * @param document untrusted parsed JSON
  * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
  * Byzantine banks
- * @throws {@link DecisionError}, `DocumentError`, or an encoding error
+ * @throws {@link DecisionError}, or an error of the document's format
+ * @category Decisions
+ * @experimental
  */
 export function verifyDecision(
   manifest: Manifest,

@@ -10,23 +10,21 @@ import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
 
-/** An error in a decision's terms, inputs, log or proofs. */
+/**
+ * An error in a decision's terms, inputs, log or proofs.
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionError {
   /**
    * The kind of error.
    *
    * - `DECISION_INVALID`: invalid terms, options or host input.
-   * - `DECISION_RULE_UNKNOWN`: no rule has the given name.
    * - `DECISION_LOG_INVALID`: the log is not this bank's log of this decision.
    * - `DECISION_NOT_PROVEN`: a vote, quorum or proof is invalid.
    * - `DECISION_RULE_WEAK`: the threshold does not tolerate f Byzantine banks.
    */
-  readonly code:
-    | 'DECISION_INVALID'
-    | 'DECISION_RULE_UNKNOWN'
-    | 'DECISION_LOG_INVALID'
-    | 'DECISION_NOT_PROVEN'
-    | 'DECISION_RULE_WEAK';
+  readonly code: 'DECISION_INVALID' | 'DECISION_LOG_INVALID' | 'DECISION_NOT_PROVEN' | 'DECISION_RULE_WEAK';
   /** A readable description. */
   readonly reason: string;
 }
@@ -84,6 +82,8 @@ export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): Decisi
 /**
  * The question and the voting rule. Every signature covers all of it, so different terms are a different
  * decision, even with the same `id`.
+ * @category Decisions
+ * @experimental
  */
 export interface DecisionTerms {
   /** The decision's id, 1 to 128 bytes. A bank uses each id once. */
@@ -138,8 +138,10 @@ export function termsDigest(
 }
 
 /**
- * A voting rule: the number of equal votes that decide. {@link DecisionGuarantee} says what a threshold
- * tolerates.
+ * A voting rule: the number t of equal votes that decide. Among n banks it tolerates 2t − n − 1 Byzantine
+ * banks and n − t absent ones.
+ * @category Decisions
+ * @experimental
  */
 export interface DecisionRule {
   /** The rule's name, 1 to 64 bytes. */
@@ -153,6 +155,8 @@ export interface DecisionRule {
 /**
  * The Byzantine quorum of ⌈(n + f + 1)/2⌉ votes. It is safe with f Byzantine banks and can decide without
  * them.
+ * @category Decisions
+ * @experimental
  */
 export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quorum };
 
@@ -160,6 +164,8 @@ export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quoru
  * A simple majority, as in Raft, for banks that may crash but are never Byzantine. With an odd number of
  * banks, one Byzantine bank can get both outcomes certified. Only the threshold comes from Raft: there is no
  * leader or log.
+ * @category Decisions
+ * @experimental
  */
 export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math.floor(banks / 2) + 1 };
 
@@ -168,6 +174,8 @@ export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math
  * Byzantine quorum does not tolerate f Byzantine banks, and one above n − f lets them block the decision.
  * @param percent an integer from 51 to 100
  * @throws {@link DecisionError}
+ * @category Decisions
+ * @experimental
  */
 export function quorumRule(percent = 67): DecisionRule {
   expectWithin('the percentage', percent, 51, 100);

@@ -54,6 +54,8 @@ export type DecisionInput =
  * A decision is `pending` while a quorum is within reach and time remains. After that it is `blocked` if so
  * many banks reject that approval is impossible (more than n − threshold). Otherwise it is `undecided` if too
  * few votes are left for either outcome, and `timeout` if enough are.
+ * @category Decisions
+ * @experimental
  */
 export type DecisionOutcome = 'approved' | 'rejected' | 'pending' | 'blocked' | 'undecided' | 'timeout';
 
@@ -78,7 +80,11 @@ export interface DecisionRecord {
   readonly proofs: readonly ChangedVote[];
 }
 
-/** The current state of a decision at one bank. */
+/**
+ * The current state of a decision at one bank.
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionResult extends DecisionRecord, DecisionGuarantee {
   /** The outcome, which is final only with a certificate. */
   readonly outcome: DecisionOutcome;

@@ -26,10 +26,18 @@ import {
 /** The choices that a bank can vote for. */
 export const DECISION_CHOICES = ['approve', 'reject', 'abstain'] as const;
 
-/** One of {@link DECISION_CHOICES}. Abstentions count for neither outcome and do not lower the threshold. */
-export type DecisionChoice = (typeof DECISION_CHOICES)[number];
+/**
+ * A bank's choice in a decision.
+ * @category Decisions
+ * @experimental
+ */
+export type DecisionChoice = 'approve' | 'reject' | 'abstain';
 
-/** A signed vote. */
+/**
+ * A signed vote.
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionVote {
   /** The index of the voting bank. */
   readonly bank: number;

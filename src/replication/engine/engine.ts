@@ -285,20 +285,24 @@ export interface EngineStatus {
   readonly view: number;
   /** The leader of the view, or null while unknown. */
   readonly leader: number | null;
-  /** The index of the last committed payload. */
+  /** The index of the last committed entry. */
   readonly committed: number;
   /**
    * The highest index that the peers report as committed, or 0. Byzantine replicas alone cannot raise it. It
    * shows how far this replica lags, and is used only for monitoring.
    */
   readonly reported: number;
-  /** The index of the last stable checkpoint, or {@link EngineOptions.base} before the first. */
+  /** The index of the last stable checkpoint, which a quorum has confirmed. */
   readonly stable: number;
-  /** The index of the last payload that this replica holds, committed or not. */
+  /**
+   * The index of the last payload that this replica holds, committed or not.
+   * @internal
+   */
   readonly last: number;
   /**
    * Whether this replica leads and has room for another payload. The operations log proposes only while this
    * is true.
+   * @internal
    */
   readonly accepts: boolean;
   /**

@@ -129,11 +129,14 @@ export type HostOutput =
 /** The effects of one step. Everything that they depend on is durable already. */
 export type HostEffects = Omit<StepEffects<HostOutput>, 'persist'>;
 
-/** A replica's status, together with the integrity of its store. */
+/**
+ * A replica's position in the log, and the integrity of its store. Banks are given by their index in the manifest.
+ * @category Running a replica
+ * @experimental
+ */
 export interface ReplicaHostStatus extends ReplicaStatus {
   /**
-   * False once the state or the audit log was found altered, which stops the replica. `inspected` says how
-   * much was checked.
+   * False once the state or the audit log was found altered, which stops the replica.
    */
   readonly intact: boolean;
   /** Whether the replica waits for a peer to send the final checkpoint of the previous manifest. */

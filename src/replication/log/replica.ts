@@ -109,9 +109,13 @@ export interface ReplicaStatus extends EngineStatus {
   /**
    * The numbers of state nodes and audit records that background checks of the store have found intact since
    * the start. A corrupt one stops the replica.
+   * @internal
    */
   readonly inspected: { readonly nodes: number; readonly records: number };
-  /** The time for which this replica has been waiting, in multiples of its engine's timeout (5 s by default). */
+  /**
+   * The time for which this replica has been waiting, in multiples of its engine's timeout (5 s by default).
+   * @internal
+   */
   readonly waits: {
     /** The wait for the leader to serve the bank with the oldest pending batch. */
     readonly progress: number;
@@ -120,7 +124,10 @@ export interface ReplicaStatus extends EngineStatus {
     /** The wait for a message from any other replica. */
     readonly peers: number;
   };
-  /** The leader's shortfall from the minimum throughput, from 0 for none to 1, at which it is replaced. */
+  /**
+   * The leader's shortfall from the minimum throughput, from 0 for none to 1, at which it is replaced.
+   * @internal
+   */
   readonly leaderSlowness: number;
 }
 

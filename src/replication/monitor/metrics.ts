@@ -208,7 +208,11 @@ export type HealthFactor =
   | 'checkpoints'
   | 'faults';
 
-/** A replica's health score and its factors. */
+/**
+ * A replica's health score and its factors.
+ * @category Running a replica
+ * @experimental
+ */
 export interface Health {
   /** The lowest factor's score, 0 to 100. No factor compensates for another. */
   readonly score: number;

@@ -18,7 +18,11 @@ import type { OperationStore } from '../state/store.js';
 import { type AuditRecord, decodeAudit, emptyAudit, verifyAudit } from './audit.js';
 import { areFinalCheckpoints, type LogConfiguration } from './configuration.js';
 
-/** An exported audit log as JSON, ending at a stable checkpoint. Bytes are hexadecimal. */
+/**
+ * An exported audit log as JSON, ending at a stable checkpoint. Bytes are hexadecimal.
+ * @category Auditing
+ * @experimental
+ */
 export interface AuditDocument {
   /** Identifies the kind of document. */
   readonly format: 'concordat-audit';
@@ -34,13 +38,17 @@ export interface AuditDocument {
   readonly anchor: string;
   /** The final checkpoint of each earlier manifest of the log, oldest first and in the same encoding. */
   readonly finals: readonly string[];
-  /** The encoded records, in order and without gaps. See {@link decodeAudit}. */
+  /** The encoded records, in order and without gaps. `verifyAuditLog` decodes them. */
   readonly records: readonly string[];
   /** The exporting bank's signature over the engine, the anchor and the number of records. */
   readonly signature: string;
 }
 
-/** The reason why an audit log could not be exported, or why an export was refused. */
+/**
+ * The reason why an audit log could not be exported, or why an export was refused.
+ * @category Auditing
+ * @experimental
+ */
 export type AuditExportError =
   /** No checkpoint has become stable at this replica yet. */
   | { readonly code: 'AUDIT_NOT_ANCHORED' }
@@ -53,7 +61,11 @@ export type AuditExportError =
   /** The export does not show that the log passed through exactly the given manifests. */
   | { readonly code: 'AUDIT_OTHER_MANIFESTS'; readonly exported: number; readonly given: number };
 
-/** The contents of a verified {@link AuditDocument}. */
+/**
+ * The contents of a verified {@link AuditDocument}.
+ * @category Auditing
+ * @experimental
+ */
 export interface VerifiedAudit {
   /** The name of the engine. */
   readonly engine: string;

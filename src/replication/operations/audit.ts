@@ -25,12 +25,16 @@ import {
 } from '../../protocol/config/roles.js';
 import { BATCH_SIZE } from './operation.js';
 
-/** An operation as the audit log records it. The payload is left out; the batch's digest commits to it. */
+/**
+ * An operation as the audit log records it. The payload is left out; the batch's digest commits to it.
+ * @category Auditing
+ * @experimental
+ */
 export interface AuditedOperation extends RequiredPermissions {
   /** The schema version of the payload. */
   readonly schema: number;
   /** The type of the operation's `OperationOutcome`. */
-  readonly outcome: (typeof OUTCOMES)[number];
+  readonly outcome: 'done' | 'failed' | 'denied' | 'rolled-back';
   /** The reason why the operation had no effect, or null if it was done. */
   readonly code: string | null;
 }
@@ -42,7 +46,11 @@ const OUTCOMES = ['done', 'failed', 'denied', 'rolled-back'] as const;
  */
 export const BATCH_STATUSES = ['executed', 'repeated', 'expired'] as const;
 
-/** The audit log's record of one non-empty entry. Records form a hash chain. */
+/**
+ * The audit log's record of one non-empty entry. Records form a hash chain.
+ * @category Auditing
+ * @experimental
+ */
 export interface AuditRecord {
   /** The chain's 32-byte head before this record. */
   readonly previous: Uint8Array;
@@ -56,8 +64,8 @@ export interface AuditRecord {
     readonly number: number;
     /** The 32-byte digest of the batch's contents. */
     readonly digest: Uint8Array;
-    /** One of {@link BATCH_STATUSES}. */
-    readonly status: (typeof BATCH_STATUSES)[number];
+    /** `executed` in this entry, `repeated` after an earlier execution, or `expired` if it is too old to tell. */
+    readonly status: 'executed' | 'repeated' | 'expired';
     /** The batch's operations in order. Empty unless the status is `executed`. */
     readonly operations: readonly AuditedOperation[];
   }[];

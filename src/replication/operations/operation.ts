@@ -26,17 +26,23 @@ import {
 } from '../../protocol/config/roles.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
-/** A command for the replicated state machine. Every bank executes operations in the same order. */
+/**
+ * A command for the replicated state machine. Every bank executes operations in the same order.
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface Operation extends RequiredPermissions {
   /** The schema version of `payload`, for this kind of operation. */
   readonly schema: number;
-  /** The state machine's input, at most {@link MAX_OPERATION} bytes. */
+  /** The state machine's input, at most 65,536 bytes. */
   readonly payload: Uint8Array;
 }
 
 /**
  * An operation as a caller submits it. Only `kind` and `payload` are needed. The defaults are schema version 1,
  * the classification `internal`, no compliance regime and no required role.
+ * @category Running a replica
+ * @experimental
  */
 export type OperationInput = Pick<Operation, 'kind' | 'payload'> & Partial<Operation>;
 

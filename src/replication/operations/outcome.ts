@@ -14,13 +14,17 @@ import {
 /** The maximum length of an operation's result in bytes. */
 export const MAX_RESULT = 128;
 
-/** The outcome of one operation. */
+/**
+ * The outcome of one operation.
+ * @category Running a replica
+ * @experimental
+ */
 export type OperationOutcome =
   /** The operation succeeded. `value` is the state machine's result. */
   | { readonly type: 'done'; readonly value: Uint8Array }
   /** The state machine refused the operation for the reason `code`. It had no effect. */
   | { readonly type: 'failed'; readonly code: string }
-  /** The bank's roles do not permit the operation. `code` names the missing permission; see `denialOf`. */
+  /** The bank's roles do not permit the operation. `code` is `access`, `kind`, `classification` or `compliance`. */
   | { readonly type: 'denied'; readonly code: string }
   /** The operation had no effect because its atomic batch failed for the reason `code`. */
   | { readonly type: 'rolled-back'; readonly code: string };

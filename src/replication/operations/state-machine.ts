@@ -3,7 +3,11 @@ import { utf8Length } from '../../crypto/encoding/io.js';
 import { MAX_KEY, MAX_VALUE, type StateItem } from '../state/node.js';
 import type { Operation } from './operation.js';
 
-/** The part of a prefix's keys that {@link StateReader.scan} returns. */
+/**
+ * The part of a prefix's keys that {@link StateReader.scan} returns.
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface ScanOptions {
   /** A cursor: only keys that sort after it are returned. Pass the last key of the previous page. */
   readonly after?: string | undefined;
@@ -11,7 +15,11 @@ export interface ScanOptions {
   readonly limit?: number | undefined;
 }
 
-/** Read access to the replicated state. */
+/**
+ * Read access to the replicated state.
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface StateReader {
   /** Returns the value of a key, or null. The caller must not modify it. */
   get(key: string): Uint8Array | null;
@@ -23,21 +31,29 @@ export interface StateReader {
   scan(prefix: string, options?: ScanOptions): readonly StateItem[];
 }
 
-/** Read and write access to the replicated state, during an operation. */
+/**
+ * Read and write access to the replicated state, during an operation.
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface StateAccess extends StateReader {
   /**
    * Sets the value of a key.
    * @param key 1 to 256 bytes of UTF-8
    * @param value at most 65,536 bytes
-   * @throws {@link OperationError} if either is out of bounds, which fails the operation
+   * @throws `OPERATION_FAILED` if either is out of bounds, which fails the operation
    */
   set(key: string, value: Uint8Array): void;
   /** Removes a key if it exists. */
   delete(key: string): void;
 }
 
-/** A change to one key of the state. */
-export interface Change {
+/**
+ * A change to one key of the state.
+ * @category Writing a state machine
+ * @experimental
+ */
+export interface StateChange {
   /** The key. */
   readonly key: string;
   /** The previous value, or null if the key did not exist. */
@@ -47,9 +63,11 @@ export interface Change {
 }
 
 /**
- * The application's replicated state machine. It must be deterministic and identical at all replicas: no
- * clock, randomness or local settings. Otherwise checkpoints diverge, and under a Byzantine fault-tolerant
- * engine none becomes stable.
+ * The application's logic, which every bank runs on the same operations in the same order. It must be
+ * deterministic and identical at all banks: no clock, randomness or local settings. A replica whose state
+ * differs from the others' stops at the next checkpoint.
+ * @category Writing a state machine
+ * @experimental
  */
 export interface StateMachine {
   /**
@@ -65,9 +83,9 @@ export interface StateMachine {
   validate?(operation: Operation): string | null;
   /**
    * Executes an operation.
-   * @param bank the id of the submitting bank, which stays the same when the manifest changes
+   * @param bank the name of the submitting bank, which stays the same when the manifest changes
    * @returns an optional result of at most 128 bytes for the submitting bank
-   * @throws {@link OperationError} from {@link failOperation}, which undoes the operation. Any other
+   * @throws `OPERATION_FAILED` from {@link failOperation}, which undoes the operation. Any other
    * exception does the same, with the code `exception`.
    */
   execute(operation: Operation, state: StateAccess, bank: string): Uint8Array | undefined;
@@ -75,7 +93,7 @@ export interface StateMachine {
    * Checks an invariant over the changes of one operation or atomic batch, such as that no money was created.
    * @returns the reason to undo the changes, or null to keep them
    */
-  verify?(changes: readonly Change[], state: StateReader): string | null;
+  verify?(changes: readonly StateChange[], state: StateReader): string | null;
 }
 
 /** The error by which a state machine fails an operation. */
@@ -87,8 +105,33 @@ export interface OperationError {
 }
 
 /**
- * Fails the current operation and undoes its changes.
- * @throws {@link OperationError}
+ * Fails the operation that a state machine is executing, and undoes its changes.
+ *
+ * @param reason 1 to 64 bytes, which the submitting bank gets as the `code` of a `failed` outcome
+ * @throws `OPERATION_FAILED`, always
+ * @example
+ * ```ts
+ * import { localTransport, openReplica } from 'concordat/node';
+ * import { failOperation, MemoryStore, type StateMachine } from 'concordat/replication';
+ * import { createTestConsortium } from 'concordat/sim';
+ *
+ * const machine: StateMachine = {
+ *   kinds: { claim: [1] },
+ *   execute({ payload }, state) {
+ *     if (state.get('owner')) failOperation('taken');
+ *     state.set('owner', payload);
+ *   },
+ * };
+ * const { manifest, secrets } = await createTestConsortium({ banks: ['solo'] });
+ * const member = { manifest, bank: 'solo', secrets: secrets[0]!, transport: localTransport() };
+ * const replica = await openReplica({ ...member, machine, store: new MemoryStore() });
+ * const claim = { kind: 'claim', payload: Uint8Array.of(1) };
+ * await replica.submit([claim]);
+ * console.log(await replica.submit([claim])); // [ { type: 'failed', code: 'taken' } ]
+ * await replica.close();
+ * ```
+ * @category Writing a state machine
+ * @experimental
  */
 export function failOperation(reason: string): never {
   throw new ConcordatError<OperationError>(
@@ -109,7 +152,7 @@ export interface WritableState extends StateReader {
  */
 export class StateTransaction implements StateAccess {
   readonly #state: WritableState;
-  readonly #writes: Change[] = [];
+  readonly #writes: StateChange[] = [];
   /** The first exception from the store, boxed because it may be any value. */
   #failure: { readonly cause: unknown } | null = null;
   #isOver = false;
@@ -149,8 +192,8 @@ export class StateTransaction implements StateAccess {
   }
 
   /** The changes, one for each key, ordered by the first write to it. */
-  get changes(): readonly Change[] {
-    const changes = new Map<string, Change>();
+  get changes(): readonly StateChange[] {
+    const changes = new Map<string, StateChange>();
     for (const write of this.#writes)
       changes.set(write.key, { ...(changes.get(write.key) ?? write), after: write.after });
     return [...changes.values()];

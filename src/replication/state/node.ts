@@ -42,7 +42,11 @@ const ITEM_WEIGHT = 16;
 /** The number of an inner node's slots: the first for a key that ends there, and one for each nibble. */
 export const SLOTS = 17;
 
-/** A key of the state with its value. */
+/**
+ * A key of the replicated state with its value.
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface StateItem {
   /** The key. */
   readonly key: string;

@@ -2,14 +2,7 @@ import { copyBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 
-/**
- * The transactional, ordered key-value store in which a replica keeps its state. The operations log builds
- * the state tree, the batch results and the audit log on these three methods, so they are all that a custom
- * store needs.
- *
- * The store's keys are called names. They are ASCII, at most 200 characters long, and sorted bytewise. The
- * part before the first slash is the name's folder.
- */
+/** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
 export interface OperationStore {
   /** Returns the value under a name, or null. The caller may keep the bytes but must not modify them. */
   get(name: string): Uint8Array | null;
@@ -24,7 +17,11 @@ export interface OperationStore {
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
 }
 
-/** An append-only log. Each call is one transaction of its store. */
+/**
+ * An append-only log in a {@link ReplicaStore}. Each call is one transaction of that store.
+ * @category Stores
+ * @experimental
+ */
 export interface DurableEntries {
   /** All entries, in order. */
   readonly entries: readonly Uint8Array[];
@@ -35,13 +32,18 @@ export interface DurableEntries {
 }
 
 /**
- * A store that also keeps the write-ahead logs of a replica and its client, and so everything that a host
- * needs.
+ * The storage of a replica: a transactional, ordered key-value store, and a few append-only logs. Implement it
+ * to keep a replica in a database of your own. All methods are synchronous.
+ *
+ * The store's keys are called names. They are ASCII, at most 200 characters long, and sorted bytewise. The
+ * part before the first slash is the name's folder.
+ * @category Stores
+ * @experimental
  */
 export interface ReplicaStore extends OperationStore {
   /** The store's size on disk in bytes, if known. */
   readonly bytes?: number | undefined;
-  /** Returns the log with this name. */
+  /** Returns the log with this name, which is empty at first. */
   log(name: string): DurableEntries;
   /**
    * Waits until all earlier transactions, on the state and on any log, are durable. Until then a crash may lose
@@ -57,7 +59,10 @@ interface Folder {
 }
 
 /**
- * An in-memory store, for simulations, tests, and replicas that fetch their state from peers after a restart.
+ * A store in memory, for tests. A replica that restarts with an empty one has forgotten its votes, and must be
+ * opened with `log: 'lost'`.
+ * @category Stores
+ * @experimental
  */
 export class MemoryStore implements ReplicaStore {
   readonly #logs = new Map<string, DurableEntries>();
@@ -124,7 +129,11 @@ function lowerBound(names: readonly string[], name: string): number {
   return low;
 }
 
-/** The reason why a store cannot be used. */
+/**
+ * The reason why a store cannot be used.
+ * @category Stores
+ * @experimental
+ */
 export type StoreError =
   /** The value under `name` is not what was written. The replica must fetch its state from its peers. */
   | { readonly code: 'STORE_CORRUPT'; readonly name: string; readonly reason: string }
@@ -156,6 +165,6 @@ export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8A
 export function storeForeign(reason: string): never {
   throw new ConcordatError<StoreError>(
     { code: 'STORE_FOREIGN', reason },
-    `the store cannot be used by this replica:  ${reason}`,
+    `the store cannot be used by this replica: ${reason}`,
   );
 }

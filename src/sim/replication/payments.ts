@@ -3,7 +3,7 @@
 import { decode, encode, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import {
-  type Change,
+  type StateChange,
   failOperation,
   type StateAccess,
   type StateMachine,
@@ -77,5 +77,5 @@ function add(state: StateAccess, account: string, amount: number): Uint8Array {
   return value;
 }
 
-const gained = ({ key, before, after }: Change): number =>
+const gained = ({ key, before, after }: StateChange): number =>
   key.startsWith('account/') ? balanceOf(after) - balanceOf(before) : 0;

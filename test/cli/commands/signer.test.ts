@@ -17,7 +17,6 @@ import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { decisionDocument, verifyDecision } from '../../../src/replication/decisions/document.js';
-import { replicaSetup } from '../../../src/replication/setup.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { PAYMENT_MACHINE as machine, payment } from '../../../src/sim/replication/payments.js';
 import { fixture as base, expectOneWord } from '../../node/signer/attacks.js';
@@ -139,8 +138,8 @@ describe('concordat signer', () => {
     inWorld(fixture, async (world) => {
       const { folder } = world;
       const permit = () => true;
-      const replica = replicaService((context) => ({
-        ...replicaSetup('linear', context),
+      const replica = replicaService(() => ({
+        engine: 'linear',
         store: new MemoryStore(),
         machine,
         permit,

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { localTransports, ReplicaHost } from '../../../src/node/index.js';
+import { localTransports } from '../../../src/node/replication/local-transports.js';
+import { ReplicaHost } from '../../../src/node/replication/replica-host.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type AuditDocument, exportAudit } from '../../../src/replication/operations/audit-export.js';

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { localTransports, ReplicaHost } from '../../../src/node/index.js';
+import { localTransports } from '../../../src/node/replication/local-transports.js';
+import { ReplicaHost } from '../../../src/node/replication/replica-host.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';

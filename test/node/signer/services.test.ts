@@ -3,7 +3,7 @@ import { connectSigner } from '../../../src/node/signer/connect.js';
 import { decisionService } from '../../../src/node/signer/decision-service.js';
 import { replicaService } from '../../../src/node/signer/replica-service.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { replicaSetup, verifyAuditDocument } from '../../../src/replication/setup.js';
+import { verifyAuditDocument } from '../../../src/replication/setup.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
 import { fixture } from './attacks.js';
@@ -17,8 +17,7 @@ describe('behind a signer', () => {
         const stores = fixture.secrets.map(() => new MemoryStore());
         const services = [
           replicaService((context) => ({
-            ...replicaSetup(name, context),
-
+            engine: name,
             store: stores[context.index]!,
             machine: PAYMENT_MACHINE,
             permit: ({ kind }) => kind === 'tally',
@@ -96,8 +95,8 @@ describe('behind a signer', () => {
   it('the promise of a refusal is no permission', () =>
     inWorld(fixture, async (world) => {
       const permit = (async () => false) as never;
-      const replica = replicaService((context) => ({
-        ...replicaSetup('pbft', context),
+      const replica = replicaService(() => ({
+        engine: 'pbft',
         store: new MemoryStore(),
         machine: PAYMENT_MACHINE,
         permit,

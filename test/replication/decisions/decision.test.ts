@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../../src/replication/decisions/decision.js';
-import { DecisionManager } from '../../../src/replication/decisions/manager.js';
 import { quorumRule, raftRule } from '../../../src/replication/decisions/terms.js';
 import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/types.js';
 import {
@@ -202,39 +201,5 @@ describe('a voter', () => {
           persist: [],
           output: [{ type: 'refused' }],
         });
-  });
-});
-
-describe('a manager', () => {
-  it('has rules by name, a default, and one machine for an id', () => {
-    const manager = new DecisionManager(voters[0]!);
-    manager.register({ name: 'all', threshold: (banks) => banks });
-    expect([manager.defaultRule, manager.rules]).toEqual([
-      'byzantine',
-      ['byzantine', 'quorum', 'raft', 'all'],
-    ]);
-    expect(codeOf(() => manager.register({ ...raftRule, name: 'byzantine' }))).toBe('DECISION_INVALID');
-    expect(codeOf(() => manager.setDefault('none'))).toBe('DECISION_RULE_UNKNOWN');
-    manager.setDefault('all');
-    expect(manager.propose(QUESTION).result.terms.threshold).toBe(4);
-    expect(manager.route(context.encode({}))).toBeNull();
-    expect([manager.close('q'), manager.get('q')]).toEqual([true, null]);
-    expect(codeOf(() => manager.propose(QUESTION, 'raft'))).toBe('DECISION_INVALID');
-  });
-
-  it('remembers faulty voters beyond their decision, until it is cleared, which pardons nobody', () => {
-    const manager = new DecisionManager(voters[0]!);
-    const decision = manager.propose(QUESTION);
-    const change = (i: number) =>
-      hear(manager.route(context.encode({}))!, {
-        votes: [others(1, 1, 'approve')[i]!, others(1, 2, 'reject')[i]!],
-      });
-    change(0);
-    expect(manager.faultyVoters).toMatchObject([{ bank: 1, terms: { id: 'q' } }]);
-    manager.clearFaultyVoters();
-    change(1);
-    manager.close('q');
-    expect(manager.faultyVoters).toMatchObject([{ bank: 2 }]);
-    expect(decision.result.proofs).toHaveLength(2);
   });
 });

@@ -19,7 +19,7 @@ import type { Statement } from '../../../src/protocol/signing/statement.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
-import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

@@ -2,7 +2,9 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
-import { type Clock, nodeClock, ReplicaHost, tlsTransport } from '../../../../src/node/index.js';
+import { type Clock, nodeClock } from '../../../../src/node/host/clock.js';
+import { ReplicaHost } from '../../../../src/node/replication/replica-host.js';
+import { tlsTransport } from '../../../../src/node/transport/tls.js';
 import { SqliteStore } from '../../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../../src/protocol/signing/suite.js';
 import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
