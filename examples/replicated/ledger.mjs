@@ -2,21 +2,16 @@
 // appears only in the audit log. Run after `npm run build`.
 import { localTransport, openReplica } from 'concordat/node';
 import { MemoryStore, verifyAuditLog } from 'concordat/replication';
-import { manifest, names, pay, secrets, until } from './common.mjs';
+import { createMembers, names, pay, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
 
 const transport = localTransport(); // in production: `tlsTransport({ listen, peers })`
+const members = await createMembers();
 const banks = await Promise.all(
-  names.map((bank, i) =>
-    openReplica({
-      manifest,
-      bank,
-      secrets: secrets[i],
-      machine,
-      transport,
-      store: new MemoryStore(), // in production: `await SqliteStore.open(file)` from concordat/sqlite
-    }),
-  ),
+  members.map(({ manifest, bank, secrets }) => {
+    const store = new MemoryStore(); // in production: `await SqliteStore.open(file)` from concordat/sqlite
+    return openReplica({ manifest, bank, secrets, machine, store, transport });
+  }),
 );
 
 for (const batch of [
@@ -36,7 +31,7 @@ for (const [i, { state }] of banks.entries())
   );
 
 // `concordat verify --audit` checks this document when it is saved as JSON.
-const { records, certified } = await verifyAuditLog(manifest, banks[1].exportAudit());
+const { records, certified } = await verifyAuditLog(members[0].manifest, banks[1].exportAudit());
 const operations = records.flatMap(({ batches }) => batches).flatMap((batch) => batch.operations);
 console.log(`audit log: ${operations.length} operations, signed by a quorum: ${certified}`);
 for (const bank of banks) await bank.close();

@@ -1,37 +1,51 @@
-// Four processors confirm a platform's payments. A thief takes over the leader and rewrites the payments that it
-// passes on, so that they go to him. The same attack runs on each replication engine. Run after `npm run build`.
+// Four processors confirm a platform's payments. A thief takes over the leader and orders a payment to
+// himself in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
 import { localTransport, openReplica } from 'concordat/node';
 import { MemoryStore } from 'concordat/replication';
-import { manifest, names, pay, secrets, until } from './common.mjs';
+import { createMembers, names, pay, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
 
-/** Replaces the payee in a message by the thief, whose name has the same length. */
-const rewritten = (bytes) =>
-  Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('"store"', '"thief"'), 'latin1');
-
 for (const engine of ['linear', 'pbft', 'raft']) {
-  let compromised = null;
   const network = localTransport();
-  const transport = {
-    links(membership) {
-      const links = network.links(membership);
-      const send = (to, bytes) => links.send(to, membership.bank === compromised ? rewritten(bytes) : bytes);
-      return { ...links, send };
-    },
-  };
-  const processors = await Promise.all(
-    names.map((bank, i) =>
-      openReplica({ manifest, bank, secrets: secrets[i], engine, machine, transport, store: new MemoryStore() }),
-    ),
-  );
+  const open = (member) =>
+    openReplica({ transport: network, ...member, engine, machine, store: new MemoryStore() });
+  const members = await createMembers();
+  const processors = await Promise.all(members.map(open));
   await until(() => processors.some(({ status }) => status.role === 'leader'));
   const leader = processors.findIndex(({ status }) => status.role === 'leader');
-  compromised = names[leader];
-
   const platform = processors[(leader + 1) % 4];
-  platform.submit([pay('platform', 'store', 500)]).catch(() => {});
-  await until(() => balance(platform.state, 'platform') < 1000);
-  const [store, thief] = ['store', 'thief'].map((account) => balance(platform.state, account));
-  console.log(`${engine}: the store has ${store}; the thief has ${thief}`);
+  const victim = (leader + 2) % 4;
+
+  // In the leader's memory, the thief overwrites the victim's public key with the leader's own.
+  const { manifest } = members[leader];
+  manifest.banks[victim].identity.set(manifest.banks[leader].identity);
+
+  // He runs a replica with the leader's keys in the victim's place, and hands the leader a forged payment.
+  const swapped = names.with(victim, names[leader]).with(leader, names[victim]);
+  const impostor = (await createMembers(swapped))[victim];
+  impostor.manifest.consortiumId.set(manifest.consortiumId);
+  const toLeader = (membership) => ({
+    start() {},
+    send: (to, bytes) => to === leader && network.links(membership).send(to, bytes),
+    stop() {},
+  });
+  const thief = await open({
+    ...impostor,
+    log: 'new',
+    transport: { links: toLeader },
+  });
+  thief.submit([pay('platform', 'thief', 500)]).catch(() => {});
+  await until(() => processors[leader].status.pending.batches > 0 || balance(platform.state, 'thief') > 0);
+  await thief.close();
+
+  let confirmed = 0;
+  for (const [i, amount] of [120, 80, 40].entries()) {
+    const payment = pay('platform', 'merchant', amount);
+    const [outcome] = await platform.submit([payment], { idempotencyKey: `order-${i}` });
+    if (outcome.type === 'done') confirmed++;
+  }
+  console.log(
+    `${engine}: ${confirmed} payments confirmed; the thief has ${balance(platform.state, 'thief')}`,
+  );
   for (const processor of processors) await processor.close();
 }

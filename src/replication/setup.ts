@@ -5,10 +5,10 @@
 
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
+import { choiceOption, expectKnownOptions } from '../data/option-error.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../protocol/config/parameters.js';
 import type { Role } from '../protocol/config/roles.js';
-import { choiceOption, expectKnownOptions } from '../protocol/local/option-error.js';
 import { countingSuite } from '../protocol/signing/counting-suite.js';
 import { loadSuite } from '../protocol/signing/load-suite.js';
 import type { Suite } from '../protocol/signing/suite.js';

@@ -78,9 +78,9 @@ describe('the examples', () => {
 
   it('processors: a leader that is taken over steals on Raft, and on no other engine', async () => {
     expect((await ran('examples/replicated/processors.mjs')).trimEnd().split('\n')).toEqual([
-      'linear: the store has 500; the thief has 0',
-      'pbft: the store has 500; the thief has 0',
-      'raft: the store has 0; the thief has 500',
+      'linear: 3 payments confirmed; the thief has 0',
+      'pbft: 3 payments confirmed; the thief has 0',
+      'raft: 3 payments confirmed; the thief has 500',
     ]);
   });
 

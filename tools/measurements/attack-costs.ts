@@ -11,6 +11,7 @@ import { loadBls } from '../../src/crypto/bls/load.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
+import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';

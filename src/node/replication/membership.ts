@@ -1,8 +1,8 @@
 // What `openReplica` and `openDecisions` share: the bank's identity under a manifest, and its links.
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { optionError } from '../../data/option-error.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { optionError } from '../../protocol/local/option-error.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { type SharedTransport, shareTransport } from '../host/channels.js';
 import { ownIndex } from '../host/own-keys.js';

@@ -1,4 +1,4 @@
-import { choiceOption, expectKnownOptions, optionError } from '../../protocol/local/option-error.js';
+import { choiceOption, expectKnownOptions, optionError } from '../../data/option-error.js';
 import { loadSuite } from '../../protocol/signing/load-suite.js';
 import type { DecisionDocument } from '../../replication/decisions/document.js';
 import type { DecisionRule } from '../../replication/decisions/terms.js';

@@ -1,11 +1,6 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import {
-  choiceOption,
-  expectKnownOptions,
-  integerOption,
-  optionError,
-} from '../../protocol/local/option-error.js';
 import { loadSuite } from '../../protocol/signing/load-suite.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import type { ReplicaHostStatus } from '../../replication/host/hosted-replica.js';

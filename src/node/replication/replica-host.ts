@@ -1,5 +1,5 @@
+import { expectKnownOptions } from '../../data/option-error.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { expectKnownOptions } from '../../protocol/local/option-error.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
 import {

@@ -3,9 +3,9 @@
 import { decode, encode, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import {
-  type StateChange,
   failOperation,
   type StateAccess,
+  type StateChange,
   type StateMachine,
 } from '../../replication/operations/state-machine.js';
 
