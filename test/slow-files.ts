@@ -53,6 +53,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/killed.test.ts',
   'test/node/transport/conformance.test.ts',
   'test/node/transport/hostile.test.ts',
+  'test/node/transport/pipe/conformance.test.ts',
+  'test/node/transport/pipe/secure-transport.test.ts',
   'test/node/storage/flood.test.ts',
   'test/node/node.test.ts',
   'test/node/replicas-killed.test.ts',

@@ -77,6 +77,7 @@ export { type StoreReport, verifyStore } from './storage/verify-store.js';
 export { transportConformance } from './transport/conformance/conformance.js';
 export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';
+export { type MessagePipe, secureTransport } from './transport/pipe/secure-transport.js';
 export { tlsTransport } from './transport/tls.js';
 export type {
   LinkEvent,

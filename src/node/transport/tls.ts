@@ -62,7 +62,7 @@ export class TlsEndpoint {
    * Creates a server that does not listen yet.
    * @param inboundOf returns the connection that a socket belongs to
    */
-  createServer(inboundOf: (socket: TLSSocket) => InboundConnection | undefined): Server {
+  createServer(inboundOf: (socket: TLSSocket) => Pick<InboundConnection, 'secured'> | undefined): Server {
     const server = createServer({ ...this.#options, ...HANDSHAKE_OPTIONS, requestCert: true }, (socket) => {
       const connection = inboundOf(socket);
       const stream = secureStreamOf(socket);

@@ -10,6 +10,7 @@ import {
 } from '../../../src/node/index.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
 import { Harness } from '../../../src/node/transport/conformance/harness.js';
+import type { CreateTcp } from '../../../src/node/transport/conformance/tcp-network.js';
 import { testBanks } from '../../../src/node/transport/conformance/test-banks.js';
 import type { SecureStream } from '../../../src/node/transport/connection-provider.js';
 import {
@@ -24,18 +25,16 @@ describe.each([
   ['TLS', tlsTransport],
   ['libp2p', libp2pTransport],
 ])('over %s', (_, create) => {
-  for (const { name, run } of transportConformance(create)) it(name, run);
+  for (const { name, run } of transportConformance({ tcp: create })) it(name, run);
 });
 
-type Create = Parameters<typeof transportConformance>[0];
-
 const ignoring =
-  (limits: Partial<LinkLimits>): Create =>
+  (limits: Partial<LinkLimits>): CreateTcp =>
   (options) =>
     tlsTransport({ ...options, limits: { ...options.limits, ...limits } });
 
 const altered =
-  (change: (sound: PeerTransport) => Partial<PeerTransport>): Create =>
+  (change: (sound: PeerTransport) => Partial<PeerTransport>): CreateTcp =>
   (options) => {
     const factory = tlsTransport(options);
     return {
@@ -50,7 +49,7 @@ const altered =
   };
 
 const withMembership =
-  (change: (membership: Membership) => Partial<Membership>): Create =>
+  (change: (membership: Membership) => Partial<Membership>): CreateTcp =>
   (options) => {
     const factory = tlsTransport(options);
     return { ...factory, links: (membership) => factory.links({ ...membership, ...change(membership) }) };
@@ -96,7 +95,7 @@ const swallowing = altered((sound) => ({
 }));
 
 describe('the suite fails a transport that', () => {
-  it.each<[string, Create, string, string]>([
+  it.each<[string, CreateTcp, string, string]>([
     ['repeats', repeating, 'broken connections', 'deep-equal'],
     ['reorders', reordering, 'in order', 'not as they were sent'],
     ['names the wrong sender', misnaming, 'in order', 'not as they were sent'],
@@ -140,7 +139,7 @@ describe('the suite fails a transport that', () => {
       return until.call(this, what, holds, `timed out waiting until ${what}`.includes(failure) ? 0 : 30_000);
     });
     onTestFinished(() => spy.mockRestore());
-    const cases = transportConformance(create, 700);
+    const cases = transportConformance({ tcp: create }, 700);
     await expect(cases.find(({ name }) => name.includes(property))!.run()).rejects.toThrow(failure);
   });
 });

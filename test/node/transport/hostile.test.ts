@@ -65,7 +65,7 @@ describe.each([
   }
 
   it('nobody gets a byte in or out without an endorsement of this very key', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call, refused } = await rogue(harness, b);
       expect(await refused('stranger', await greet({ key: generateCertificate().publicKey }))).toBe(0);
@@ -81,7 +81,7 @@ describe.each([
     }));
 
   it('a bank that restarts behind a half-open link is told as up again; one that only calls again is not', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call } = await rogue(harness, b);
       const ups: number[] = [];
@@ -94,7 +94,7 @@ describe.each([
     }));
 
   it('a second copy of a bank is named at both ends, and the first copy keeps the link', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b');
       const first = await harness.bank('a', { peers: { b: b.address } });
       await harness.until('the first copy is linked', () => b.peer('a').state === 'up');
@@ -108,7 +108,7 @@ describe.each([
     }));
 
   it('a bank that restarts is not taken for a second copy', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b');
       for (const run of upTo(3)) {
         const a = await harness.bank('a', { peers: { b: b.address } });
@@ -120,7 +120,7 @@ describe.each([
     }));
 
   it('a bank that breaks the rules of frames is cut off', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call, refused } = await rogue(harness, b);
       const hello = await greet();
@@ -137,7 +137,7 @@ describe.each([
     }));
 
   it('a bank that sends one byte a second is named, while one that is idle keeps its link', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const b = await harness.bank('b', { limits: { silenceMs: 1200 } });
       await harness.bank('c', { peers: { b: b.address } });
       await harness.until('c is up', () => b.peer('c').state === 'up');
@@ -151,7 +151,7 @@ describe.each([
     }));
 
   it('a bank that never reads is written no more than the buffers below take', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const { a, relay } = await harness.pair();
       relay.freeze();
       const bytes = new Uint8Array(1 << 20);
@@ -162,7 +162,7 @@ describe.each([
     }));
 
   it('each mistake in the options has a name', () =>
-    Harness.run(create, async (harness) => {
+    Harness.run({ tcp: create }, async (harness) => {
       const mistakes: [BankOptions, object][] = [
         [{ listen: (await harness.bank('b')).address }, { code: 'LINK_LISTEN' }],
         [{ identity: harness.banks.secrets('b') }, { code: 'LINK_IDENTITY' }],
@@ -179,7 +179,7 @@ describe.each([
 });
 
 it('TLS 1.2, no certificate and no name of the protocol are refused', () =>
-  Harness.run(tlsTransport, async (harness) => {
+  Harness.run({ tcp: tlsTransport }, async (harness) => {
     const b = await harness.bank('b');
     const sound = {
       ...parseAddress(b.address, ''),
@@ -217,7 +217,7 @@ it('frames are the same wherever the stream is cut, and no length is allocated o
 });
 
 it('a renewal carries a link past the first expiry, and banks with their own keys need no clock', () =>
-  Harness.run(tlsTransport, async (harness) => {
+  Harness.run({ tcp: tlsTransport }, async (harness) => {
     const { a, b } = await harness.pair({}, { identity: harness.signer('a', 0) });
     const began = Date.now();
     const now = vi.spyOn(Date, 'now');
@@ -231,7 +231,7 @@ it('a renewal carries a link past the first expiry, and banks with their own key
   }));
 
 it('libp2p is given few bytes of an unknown end, whether it calls or answers', () =>
-  Harness.run(libp2pTransport, async (harness) => {
+  Harness.run({ tcp: libp2pTransport }, async (harness) => {
     // A true beginning of Noise, whose message would be waited for.
     const opening = Buffer.concat([
       Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n'),

@@ -1,7 +1,7 @@
 import { ok, strictEqual } from 'node:assert';
-import type { Socket } from 'node:net';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import { type BankOptions, type ConformanceCases, type Harness, upTo } from './harness.js';
+import type { RawSocket } from './network.js';
 
 /**
  * Returns options for bank e posing as bank a: its copy of the manifest has the real id, but e's keys in
@@ -63,8 +63,8 @@ export const ADMISSION: ConformanceCases = {
     let altered = false;
     relay.tap = (chunk) => {
       read ||= Buffer.from(chunk).includes('confidential');
-      if (altered || chunk.length < 1000) return;
-      chunk[900]! ^= 1;
+      if (altered || chunk.length < 100) return;
+      chunk[90]! ^= 1;
       altered = true;
     };
     a.send(1, text);
@@ -82,7 +82,7 @@ export const ADMISSION: ConformanceCases = {
       Buffer.alloc(64),
       Buffer.alloc(70_000, 255),
     ];
-    for (const bytes of nonsense) harness.socket(b).end(bytes);
+    for (const bytes of nonsense) harness.socket(b).end(Buffer.from(bytes));
     await harness.expectRefusals(b, 'handshake', nonsense.length);
     a.send(1, 'unharmed');
     await harness.expectTexts(b, ['0:unharmed']);
@@ -106,7 +106,7 @@ export const ADMISSION: ConformanceCases = {
 
   async '1,000 idle connections are bounded, fill no log and shut no bank out'(harness) {
     const { a, b } = await harness.pair({ maxHandshakes: 50 });
-    const sockets: Socket[] = [];
+    const sockets: RawSocket[] = [];
     for (const _ of upTo(20)) {
       sockets.push(...upTo(50).map(() => harness.socket(b)));
       // A client is connected as soon as the system has queued it, which may be long before the transport

@@ -1,3 +1,5 @@
+import { badOption } from '../link-error.js';
+import type { MessagePipe } from '../pipe/secure-transport.js';
 import type { TcpOptions, TcpTransport } from '../types.js';
 import { ADMISSION } from './admission.js';
 import { DELIVERY } from './delivery.js';
@@ -14,18 +16,25 @@ export interface ConformanceCase {
 }
 
 /**
- * Returns the test cases for the contract of a transport over TCP. They bring their own banks and
- * listen on 127.0.0.1; one opens 1,000 sockets. They cannot show that a handshake is sound, or that memory is
- * really bounded as `status` reports.
- * @param create creates the transport under test, without starting it
+ * Returns the test cases for the contract of a {@link PeerTransport}, for any test runner. They bring their
+ * own banks. They cut, freeze and alter connections, pose as a bank, and open 1,000 idle connections. They
+ * cannot show that a handshake is sound, or that memory is really bounded as `status` reports.
+ * @param subject With `pipe`, the cases test `secureTransport` over your message pipe. The function is called
+ * with a new name of letters, digits and hyphens for each bank, and its pipes must reach each other by these
+ * names. With `tcp`, they test a transport of your own on 127.0.0.1.
  * @param timeoutMs the time for which a case waits for each condition; 30 s by default
+ * @category Transports
+ * @experimental
  */
 export function transportConformance(
-  create: (options: TcpOptions) => TcpTransport | Promise<TcpTransport>,
+  subject:
+    | { readonly pipe: (name: string) => MessagePipe | Promise<MessagePipe> }
+    | { readonly tcp: (options: TcpOptions) => TcpTransport | Promise<TcpTransport> },
   timeoutMs?: number,
 ): readonly ConformanceCase[] {
+  if (!('pipe' in subject || 'tcp' in subject)) throw badOption('subject', 'must be { pipe } or { tcp }');
   return Object.entries({ ...DELIVERY, ...ADMISSION }).map(([name, body]) => ({
     name,
-    run: () => Harness.run(create, body, timeoutMs),
+    run: () => Harness.run(subject, body, timeoutMs),
   }));
 }

@@ -1,20 +1,12 @@
 import { deepStrictEqual, ok } from 'node:assert';
-import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { identity } from '../../../crypto/keys/identity.js';
 import { endorseLink } from '../../signer/link-endorsement.js';
 import type { LinkLimits } from '../limits.js';
-import { parseAddress } from '../tcp.js';
-import type {
-  LinkEvent,
-  LinkRefusal,
-  Membership,
-  PeerStatus,
-  PeerTransport,
-  TcpOptions,
-  TcpTransport,
-} from '../types.js';
-import { Relay } from './relay.js';
+import type { LinkEvent, LinkRefusal, Membership, PeerStatus, PeerTransport, TcpOptions } from '../types.js';
+import type { RawSocket, Relay, TestNetwork, TestTransport } from './network.js';
+import { type CreatePipe, PipeNetwork } from './pipe-network.js';
+import { type CreateTcp, tcpNetwork } from './tcp-network.js';
 import { type TestBankName, type TestBanks, testBanks } from './test-banks.js';
 
 /** Limits under which no deadline expires on a busy machine. A case about a deadline shortens it. */
@@ -32,7 +24,7 @@ export class Endpoint {
   readonly received: { from: number; bytes: Uint8Array }[] = [];
 
   constructor(
-    readonly factory: TcpTransport,
+    readonly factory: TestTransport,
     readonly transport: PeerTransport,
     readonly events: LinkEvent[],
   ) {}
@@ -43,7 +35,7 @@ export class Endpoint {
   }
 
   get address(): string {
-    return this.transport.status().listening!;
+    return this.factory.address ?? this.transport.status().listening!;
   }
 
   /** Sends a text, padded with spaces to `length`. */
@@ -65,7 +57,8 @@ export class Endpoint {
   }
 }
 
-export type Create = (options: TcpOptions) => TcpTransport | Promise<TcpTransport>;
+/** What the cases test: a transport over TCP, or `secureTransport` over a pipe. */
+export type Subject = { readonly tcp: CreateTcp } | { readonly pipe: CreatePipe };
 
 export type BankOptions = Partial<TcpOptions & Pick<Membership, 'manifest' | 'bank' | 'identity'>>;
 
@@ -75,17 +68,18 @@ export class Harness {
 
   private constructor(
     readonly banks: TestBanks,
-    private readonly create: Create,
+    private readonly network: TestNetwork,
     private readonly timeoutMs: number,
   ) {}
 
   /** Runs a case, and closes all that it opened. */
   static async run(
-    create: Create,
+    subject: Subject,
     body: (harness: Harness) => Promise<void>,
     patienceMs = 30_000,
   ): Promise<void> {
-    const harness = new Harness(await testBanks(), create, patienceMs);
+    const network = 'tcp' in subject ? tcpNetwork(subject.tcp) : new PipeNetwork(subject.pipe);
+    const harness = new Harness(await testBanks(), network, patienceMs);
     try {
       await body(harness);
     } finally {
@@ -95,12 +89,16 @@ export class Harness {
 
   async bank(bank: TestBankName, options: BankOptions = {}): Promise<Endpoint> {
     const { listen = '127.0.0.1:0', peers = {}, limits, ...membership } = options;
-    const factory = await this.create({ listen, peers, limits: { ...LIMITS, ...limits } });
+    const factory = await this.network.transport({ listen, peers, limits: { ...LIMITS, ...limits } });
     return this.start(factory, bank, membership);
   }
 
   /** Starts links on a transport, by default under the first manifest. */
-  async start(factory: TcpTransport, bank: TestBankName, membership: Partial<Membership>): Promise<Endpoint> {
+  async start(
+    factory: TestTransport,
+    bank: TestBankName,
+    membership: Partial<Membership>,
+  ): Promise<Endpoint> {
     const events: LinkEvent[] = [];
     const transport = factory.links({
       manifest: this.banks.manifest,
@@ -116,7 +114,7 @@ export class Harness {
   }
 
   async relay(target: string | null): Promise<Relay> {
-    const relay = await Relay.open();
+    const relay = await this.network.relay();
     relay.target = target;
     this.cleanups.push(() => relay.close());
     return relay;
@@ -147,11 +145,11 @@ export class Harness {
     };
   }
 
-  /** Opens a plain TCP connection to a bank. */
-  socket(to: Endpoint): Socket {
-    const socket = connect(parseAddress(to.address, 'listening')).resume();
+  /** Opens a plain connection to a bank. */
+  socket(to: Endpoint): RawSocket {
+    const socket = this.network.connect(to.address);
     this.cleanups.push(() => socket.destroy());
-    return socket.on('error', () => socket.destroy());
+    return socket;
   }
 
   /**

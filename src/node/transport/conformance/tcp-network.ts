@@ -1,18 +1,28 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { parseAddress } from '../tcp.js';
+import type { TcpOptions, TcpTransport } from '../types.js';
+import type { Relay, TestNetwork } from './network.js';
 
-/**
- * A TCP proxy in front of one bank. Its address outlasts the bank's restarts, and it can read, alter or cut
- * traffic.
- */
-export class Relay {
+export type CreateTcp = (options: TcpOptions) => TcpTransport | Promise<TcpTransport>;
+
+/** Returns a network of real sockets on 127.0.0.1. */
+export function tcpNetwork(create: CreateTcp): TestNetwork {
+  return {
+    transport: create,
+    relay: () => TcpRelay.open(),
+    connect(address) {
+      const socket = connect(parseAddress(address, 'listening')).resume();
+      return socket.on('error', () => socket.destroy());
+    },
+  };
+}
+
+class TcpRelay implements Relay {
   address = '';
-  /** The address to forward to. New connections are closed while it is null. */
   target: string | null = null;
   connections = 0;
-  /** Receives each chunk before it is forwarded, and may alter it. */
-  tap: (chunk: Uint8Array) => void = () => {};
+  tap: Relay['tap'] = () => {};
   readonly #sockets = new Set<Socket>();
   readonly #frozen = new WeakSet<Socket>();
   readonly #server = createServer((near) => {
@@ -23,19 +33,17 @@ export class Relay {
     this.#carry(far, near);
   });
 
-  static async open(): Promise<Relay> {
-    const relay = new Relay();
+  static async open(): Promise<TcpRelay> {
+    const relay = new TcpRelay();
     await once(relay.#server.listen(0, '127.0.0.1'), 'listening');
     relay.address = `127.0.0.1:${(relay.#server.address() as AddressInfo).port}`;
     return relay;
   }
 
-  /** Breaks all current connections, losing the data in flight. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Makes all current connections half-open: nothing is forwarded, and neither end sees the other close. */
   freeze(): void {
     for (const socket of this.#sockets) this.#frozen.add(socket.unpipe().pause());
   }
