@@ -100,7 +100,7 @@ export class AttackRun {
     this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.#violations.add(`${guarantee}: ${text}`),
     );
-    this.#links = createTransport({ listen, peers }).links({
+    this.#links = createTransport({ listen: listen!, peers }).links({
       manifest,
       bank,
       identity: secrets,

@@ -85,6 +85,9 @@ The default profile is private, which needs "records", the number of records of
 the largest bank. Otherwise write "profile": "shared" in consortium.json. That
 file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
 and so on.
+
+Leave out --data if a program passes the records to openBank. If programs also
+bring their own transport, write "transport": "custom" and list "banks" by name.
 ${PASSWORD_HELP}`;
 
 const JOIN_HELP = `
@@ -112,7 +115,7 @@ export function defineSetupCommands(node: Command): void {
       node
         .command(name)
         .requiredOption('--bank <name>', 'this bank’s name')
-        .option('--data <source>', 'the file or database from which the node reads records')
+        .option('--data <source>', 'the file or database from which the node reads records (not with openBank)')
         .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
         .option('--listen <host:port>', 'where to listen (default: the agreed address)')
         .option('--http <host:port>', 'serve the operator page, the API and metrics here')
@@ -152,7 +155,7 @@ export function defineSetupCommands(node: Command): void {
     .action(joinConsortium);
   changing('add-bank')
     .description('Admit a bank that runs `concordat node join`.')
-    .requiredOption('--address <host:port>', 'where the node of that bank listens')
+    .option('--address <host:port>', 'where the node of that bank listens (not with a custom transport)')
     .requiredOption(
       '--fingerprint <hex>',
       'the fingerprint of its keys, received by another channel than the files',
@@ -184,7 +187,11 @@ interface InitFlags {
  */
 const consortiumSchema = strictSection({
   schema: v.optional(v.string('must be the name of a file')),
-  banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
+  banks: v.lazy((banks) =>
+    Array.isArray(banks)
+      ? v.array(v.string('must be the name of a bank'))
+      : v.record(v.string(), address, 'must be an object of addresses by bank, or a list of names'),
+  ),
   ...settingMembers,
   postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
   transport: configSchema.entries.transport,
@@ -196,7 +203,12 @@ const consortiumSchema = strictSection({
 async function initNode(file: string, flags: InitFlags): Promise<void> {
   const { bank, exchange } = flags;
   const terms = new CheckedFile(file, consortiumSchema).orThrow();
-  const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
+  const names = Array.isArray(terms.banks) ? terms.banks : Object.keys(terms.banks);
+  const peers = Array.isArray(terms.banks) ? undefined : terms.banks;
+  const ids = names.map((id) => expectName(id, `${file}: banks`));
+  if (new Set(ids).size < ids.length) usageError(`${file}: banks names a bank twice`);
+  if (!peers && terms.transport !== 'custom')
+    usageError(`${file}: banks needs the address of each bank, unless "transport" is "custom"`);
   if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   const beside = (path: string): string => resolve(dirname(file), path);
   const schema = readTableSchema(terms.schema && beside(terms.schema), ids);
@@ -207,8 +219,8 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const machine = terms.replication?.machine && beside(terms.replication.machine);
   if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
   if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
-  if (!flags.data && (terms.epochs || !terms.replication))
-    usageError(`--data is required, unless ${file} has "replication" and no "epochs"`);
+  if (!terms.schema && (terms.epochs || !terms.replication))
+    usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
   const folder = new NewNodeFolder(flags, exchange);
 
   // The notice comes before the password prompt, because the rest signs without asking again.
@@ -220,7 +232,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   ).finally(() => secrets.erase());
   await folder.finish(genesisConfiguration(manifest), {
     transport: terms.transport,
-    peers: terms.banks,
+    peers,
     epochs: terms.epochs,
     replication: terms.replication && { ...terms.replication, machine },
     proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
@@ -242,7 +254,8 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     const file = invitationFile(exchange);
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
     const { inForce, roles, peers, transport, epochs, services } = invitation;
-    if (!Object.hasOwn(peers, bank) || inForce.manifest.indexOf(bank) >= 0)
+    const isInvited = transport === 'custom' || Object.hasOwn(peers, bank);
+    if (!isInvited || inForce.manifest.indexOf(bank) >= 0)
       inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
     if (services.includes('log') !== Boolean(machine))
@@ -251,12 +264,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
           ? '--machine: the consortium has no replicated log'
           : '--machine is required: the consortium has a replicated log',
       );
-    if (services.includes('epochs') !== Boolean(flags.data))
-      usageError(
-        flags.data
-          ? '--data: the consortium runs no epochs'
-          : '--data is required: the consortium runs epochs',
-      );
+    if (flags.data && !inForce.manifest.hasTable) usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
     showPrivacyNotice({ ...terms.agreed, banks: ids });
     const scheme = (await checkedScheme(inForce.manifest.banks)) ?? undefined;
@@ -290,7 +298,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
 /** The members of `node.json` that follow from what the banks agreed. */
 interface AgreedConfig {
   readonly transport: string;
-  readonly peers: Readonly<Record<string, string>>;
+  readonly peers: Readonly<Record<string, string>> | undefined;
   readonly epochs: object | undefined;
   readonly replication: { readonly machine: string | undefined } | undefined;
   readonly proofKeys: string | undefined;
@@ -377,6 +385,7 @@ class NewNodeFolder {
       );
     writeOnce(join(path, 'manifest.json'), manifestDocument(genesis!.manifest), OTHER_SETUP);
     const config = this.#config;
+    const isCustom = agreed.transport === 'custom';
     const document = {
       bank,
       keys: {
@@ -385,8 +394,7 @@ class NewNodeFolder {
         ...this.#limit,
       },
       transport: agreed.transport,
-      listen: flags.listen ?? agreed.peers[bank],
-      peers: agreed.peers,
+      ...(!isCustom && { listen: flags.listen ?? agreed.peers?.[bank], peers: agreed.peers }),
       data: data && { source: isUrl(data) ? data : resolve(data) },
       epochs: agreed.epochs,
       replication: agreed.replication,
@@ -395,7 +403,13 @@ class NewNodeFolder {
     };
     writeOnce(config, document, OTHER_SETUP);
     const ids = later.length > 0 ? 'both ids' : 'the id';
-    const advice = `compare ${ids} with every bank, over a different channel than the files; then run \`concordat node --config ${config}\``;
+    const lacksRecords = manifest.hasTable && !data && (agreed.epochs || !agreed.replication);
+    const options = [lacksRecords && 'records', isCustom && 'transport'].filter(Boolean);
+    const start =
+      options.length > 0
+        ? `call \`openBank({ config: '${config}', ${options.join(', ')} })\` in your program`
+        : `run \`concordat node --config ${config}\``;
+    const advice = `compare ${ids} with every bank, over a different channel than the files; then ${start}`;
     printConsortium(flags, inForce, { bank, config }, advice);
   }
 }
@@ -416,7 +430,7 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
   if (fingerprint !== undefined && !/^[\da-f]{64}$/.test(fingerprint))
     usageError('--fingerprint must be the 64 hexadecimal digits that `concordat node join` prints');
   if (flags.address !== undefined && !parseHostPort(flags.address)) usageError('--address must be host:port');
-  const { setup, problems } = await inspectNode(flags.config, {}, keystoreTerminal);
+  const { setup, problems } = await inspectNode(flags.config, { embedded: true }, keystoreTerminal);
   if (!setup) usageError(problems.map(formatProblem).join('; '));
   const { config, consortium } = setup;
   const exchange = join(flags.exchange, changeName(change));
@@ -470,6 +484,8 @@ async function signSuccessor(
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))
     usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
+  if (change.type === 'add' && (config.transport === 'custom') !== (address === undefined))
+    usageError(address ? '--address has no effect with a custom transport' : '--address is required');
   const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
   if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
@@ -479,10 +495,13 @@ async function signSuccessor(
   for (const folder of [own, exchange]) createFolder(folder);
   deferSignals(interrupted);
   if (change.type === 'add') {
-    const other = consortium.manifest.banks.find(({ id }) => config.peers[id] === address);
-    if (other) usageError(`--address is that of ${other.id}`);
-    addPeer(flags.config, change.bank, address!);
-    const peers = { ...config.peers, [change.bank]: address! };
+    const peers = { ...config.peers };
+    if (address) {
+      const other = consortium.manifest.banks.find(({ id }) => peers[id] === address);
+      if (other) usageError(`--address is that of ${other.id}`);
+      addPeer(flags.config, change.bank, address);
+      peers[change.bank] = address;
+    }
     writeFile(
       invitationFile(exchange),
       jsonText(invitationDocument({ ...config, peers }, consortium, change.roles)),

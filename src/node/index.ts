@@ -6,6 +6,11 @@
  */
 
 export type { SealedOutput } from '../protocol/wire/effects.js';
+export type { BankConfig } from './bank/bank-config.js';
+export { openBank } from './bank/open-bank.js';
+export type { BankHandle, BankOptions, BankStatus, EpochResult } from './bank/types.js';
+export type { BankError } from './service/bank-error.js';
+export type { RecordsRequest } from './service/record-reader.js';
 export { StorageFault } from './datasets/page-file.js';
 export {
   type DatasetStorageError,

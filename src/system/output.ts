@@ -130,9 +130,10 @@ export function writeDirectory(path: string, files: OutputFiles): void {
  * place, and renamed over the files of the same names. Other files are left alone. A failure undoes all
  * renames, but a crash of the machine between two renames may leave a mix of old and new files.
  *
+ * @param mode the permissions of the directory, if it is created
  * @throws `OUTPUT_FAILED`
  */
-export function replaceDirectory(path: string, files: OutputFiles): void {
+export function replaceDirectory(path: string, files: OutputFiles, mode = 0o777): void {
   expectDirectory(path);
   const undo: (() => void)[] = [];
   try {
@@ -142,7 +143,7 @@ export function replaceDirectory(path: string, files: OutputFiles): void {
     const exists = existsSync(target);
     const temporary = temporaryBeside(exists ? join(target, '.concordat') : target);
     undo.push(() => rmSync(temporary, { recursive: true, force: true }));
-    mkdirSync(temporary);
+    mkdirSync(temporary, { mode });
     for (const [name, content] of files) writeSynced(join(temporary, name), content);
     if (exists) {
       moveFiles(temporary, target, [...files.keys()], undo);

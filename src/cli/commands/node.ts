@@ -1,19 +1,13 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { readToken } from '../../node/operator/access.js';
-import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
-import { type ConfigProblem, formatProblem, parseHostPort, storeFolder } from '../../node/service/config.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { RunningBank } from '../../node/bank/running-bank.js';
+import type { BankError } from '../../node/service/bank-error.js';
+import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
 import { inspectNode } from '../../node/service/inspect.js';
-import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
-import { ledgerOf } from '../../node/service/result-writer.js';
 import { cronSchedule } from '../../node/service/schedule.js';
-import { NodeService, type ServiceOptions } from '../../node/service/service.js';
-import { nodeFileSystem } from '../../node/storage/file-system.js';
-import { FileLock } from '../../node/storage/lock.js';
-import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
+import { openLogger } from '../node-logger.js';
 import { defineSetupCommands } from '../node-setup.js';
 import { wholeNumber } from '../options.js';
 import { printJson, printLines, warn } from '../output.js';
@@ -43,13 +37,18 @@ export function define(command: Command): void {
     .action(runNode);
   configured(command.command('check'))
     .description('List every mistake in a configuration, without starting.')
+    .option('--embedded', 'accept a configuration that leaves records or transport to openBank')
     .option('--json', 'print the mistakes as JSON')
     .action(checkNode);
   defineSetupCommands(command);
 }
 
-interface NodeFlags extends ServiceOptions {
+interface NodeFlags {
   readonly config: string;
+  readonly log?: 'new' | 'lost';
+  readonly once?: boolean;
+  readonly until?: number;
+  readonly embedded?: boolean;
   readonly json?: boolean;
 }
 
@@ -74,53 +73,31 @@ async function checkNode(flags: NodeFlags): Promise<void> {
   printLines(flags, { valid: true, mistakes, bank, consortiumId, next }, [line]);
 }
 
-/** Runs the node until a signal stops it or it fails permanently. */
+/** Runs the bank that `openBank` opens, until a signal stops it or it fails permanently. */
 async function runNode(flags: NodeFlags): Promise<void> {
   // Results contain the bank's records, so other users must not be able to read them.
   process.umask(process.umask(0o027) | 0o027);
-  const { setup, problems: mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
-  if (!setup) return reportMistakes(mistakes, flags);
-  const { http, results, directory, data } = setup.config;
-  if (!data && (flags.once || flags.until !== undefined)) {
-    setup.keyring.erase();
-    usageError(`--once and --until request epochs, which need "data" in ${flags.config}`);
-  }
-  const log = new NodeLog(openLogger(setup.config, flags.json ? 2 : 1));
-  let server: OperatorServer | undefined;
-  let service: NodeService | undefined;
-  const stop = (): void => service?.stop();
+  const { config, log, once, until, json } = flags;
+  const logger = openLogger(readConfig(config).valid, json ? 2 : 1);
+  let bank: RunningBank;
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    // A second copy would otherwise fail at its first port, with a message that hides the cause.
-    await FileLock.expectFree(
-      nodeFileSystem,
-      join(storeFolder(directory, setup.consortium.chain.epoch), 'lock'),
+    bank = await RunningBank.start(
+      { config, logger, writeAheadLog: log },
+      { once, until, terminal: keystoreTerminal },
     );
-    service = new NodeService(setup, log, flags);
-    for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
-    const { monitor } = service;
-    if (http) {
-      const token = readToken(http.tokenFile);
-      server = await serveOperator({
-        ...parseHostPort(http.listen)!,
-        token,
-        monitor,
-        results,
-        ledger: ledgerOf(setup.config, setup.consortium, setup.suite),
-        transcript: (keyDigest) => service!.transcript(keyDigest),
-        requestEpoch: () => service!.request(),
-      });
-      log.write('info', 'page served', { url: server.url, tokenFile: http.tokenFile });
-    }
-    const done = await service.run();
-    if (flags.json) printJson({ done, nextEpoch: monitor.status().epoch });
-    if (!done) process.exitCode = 1;
   } catch (error) {
-    log.write('error', 'failed', errorFields(error));
+    const detail = isConcordatError(error) ? (error.detail as BankError) : null;
+    if (detail?.code === 'CONFIG_INVALID') return reportMistakes(detail.problems, flags);
     throw error;
+  }
+  let signals = 0;
+  const stop = (): void => void bank.close({ force: ++signals > 1 });
+  for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
+  try {
+    const done = await bank.outcome;
+    if (json) printJson({ done, nextEpoch: bank.status().epoch });
+    if (!done) process.exitCode = 1;
   } finally {
-    setup.keyring.erase();
     for (const [signal] of STOP_SIGNALS) process.off(signal, stop);
-    await server?.close();
   }
 }

@@ -47,7 +47,9 @@ export async function findPassword(
       ? process.env[PASSWORD_VARIABLE] || (await terminal?.askPassword())
       : readText(file, MAX_SECRET_BYTES).replace(/\r?\n$/, '');
   if (typeof password !== 'string')
-    usageError(`no password: give --password-file or the environment variable ${PASSWORD_VARIABLE}`);
+    usageError(
+      `no password: give ${terminal ? '--password-file' : 'the option password, keys.passwordFile'} or the environment variable ${PASSWORD_VARIABLE}`,
+    );
   if (passwordLength(password) === 0) usageError('the password is empty');
   return password;
 }

@@ -154,7 +154,7 @@ export class OprfStatusTracker {
 
   /**
    * Requests OPRF outputs ahead of an epoch, as the setting `epochs.oprfPrefetch` directs. An unreadable
-   * export is ignored, because it need not exist yet.
+   * export is ignored, because it need not exist yet. Calls during a read do nothing.
    */
   async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
     const start = performance.now();
@@ -165,6 +165,7 @@ export class OprfStatusTracker {
         ? this.#prefetched?.epoch !== epoch || !this.#prefetched.isCurrent()
         : oprfPrefetch === 'first' && !this.#request && this.status?.isFirst;
     if (!isDue) return;
+    this.#readAt = Number.POSITIVE_INFINITY;
     const found = await read().catch(() => null);
     this.#readAt = nextAttemptAt(start, REREAD_MS);
     if (!found) return;

@@ -17,7 +17,7 @@ import { MAX_BATCH, type OperationInput } from '../../replication/operations/ope
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
-import type { DecisionHost, HostedDecision } from '../replication/decision-host.js';
+import type { Ballot, DecisionHost, HostedDecision } from '../replication/decision-host.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
 
 /** A decision, with the manifest under which its document verifies. */
@@ -200,7 +200,8 @@ function valueJson(bytes: Uint8Array, query: URLSearchParams): object {
 const configuredReplica = ({ replica }: ReplicationAccess): ReplicaHost =>
   replica ?? refuse('NOT_FOUND', 'this node has no "replication.machine" in its configuration');
 
-const runningReplica = (access: ReplicationAccess): ReplicaHost =>
+/** Returns the replica, or throws if the node has none or it has stopped. */
+export const runningReplica = (access: ReplicationAccess): ReplicaHost =>
   access.failure ? refuse('REPLICA_STOPPED', access.failure) : configuredReplica(access);
 
 function logStatus({ access }: Call): Answer {
@@ -367,14 +368,20 @@ async function listDecisions({ access: { manifest, decisions, earlierDecisions }
   return ok({ decisions: [...earlierDecisions, ...current].map(decisionJson) });
 }
 
-const decidedEarlier = ({ earlierDecisions }: ReplicationAccess, id: string): NodeDecision | undefined =>
+/** Returns the decision with this id that was certified under an earlier manifest, if there is one. */
+export const decidedEarlier = ({ earlierDecisions }: ReplicationAccess, id: string): NodeDecision | undefined =>
   earlierDecisions.find(({ result }) => result.terms.id === id);
+
+/** Casts the bank's vote, unless an earlier manifest has decided a question with that id. */
+export async function castVote(access: ReplicationAccess, ballot: Ballot): Promise<HostedDecision> {
+  if (decidedEarlier(access, ballot.id))
+    refuse('DECISION_ID_USED', `"${ballot.id}" was decided under an earlier manifest`);
+  return access.decisions.vote(ballot);
+}
 
 async function vote({ access, request }: Call): Promise<Answer> {
   const ballot = await readBody(request, ballotShape);
-  if (decidedEarlier(access, ballot.id))
-    refuse('DECISION_ID_USED', `"${ballot.id}" was decided under an earlier manifest`);
-  return ok(decisionJson({ manifest: access.manifest, result: await access.decisions.vote(ballot) }));
+  return ok(decisionJson({ manifest: access.manifest, result: await castVote(access, ballot) }));
 }
 
 async function findDecision({ access, name: id }: Call): Promise<NodeDecision> {

@@ -1,4 +1,4 @@
-/** Defines, reads and validates `node.json`. */
+/** Reads and validates `node.json`. `bank-config.ts` documents its members. */
 
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
 import { CONDITION_FORM, parseCondition } from '../../sources/dialects/condition.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
-import { systemReason, usageError } from '../../system/errors.js';
+import { formatPosition, systemReason, usageError } from '../../system/errors.js';
 import { readJsonText } from '../../system/input.js';
 import { findMember, formatJsonPath } from '../../system/json-position.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
@@ -53,12 +53,8 @@ function hasNextRun(pattern: string, timezone: string): boolean {
   }
 }
 
-/**
- * The `epochs` section. A bank requests an epoch by `cron`, over HTTP or with `--once`, and the epoch begins
- * when f + 1 banks request it.
- */
+/** The schema of the `epochs` section. */
 export const epochsSchema = strictSection({
-  /** A cron expression of five fields, or of six with the seconds first. */
   cron: v.optional(
     v.pipe(
       text,
@@ -75,109 +71,63 @@ export const epochsSchema = strictSection({
     ),
     'UTC',
   ),
-  /** The banks to follow: this bank requests an epoch whenever one of them does. */
   follow: v.optional(v.array(text, 'must be a list of banks'), []),
-  /** The time to wait for the remaining banks once a quorum is ready. The default is 2Δ. */
   gatherMs: v.optional(integerIn(0)),
-  /** The longest additional wait for banks that are still requesting OPRF evaluations. */
   oprfWaitMs: v.optional(integerIn(0)),
-  /**
-   * The additional wait, in milliseconds, for each OPRF evaluation granted to such a bank. The default is 5
-   * times the number of banks.
-   */
   evaluationMs: v.optional(integerIn(0)),
-  /**
-   * Controls when OPRF outputs are requested ahead of an epoch. The default, `first`, does so only for the
-   * first export under each OPRF key.
-   */
   oprfPrefetch: v.optional(oneOf(['first', 'always', 'never'])),
 });
 
-/** The `replication` section, which turns on decisions and, with a `machine`, the replicated log. */
+/** The schema of the `replication` section. */
 export const replicationSchema = strictSection({
-  /** The ES module that exports the log's state machine as `machine`. It must be the same at all banks. */
   machine: v.optional(text),
-  /** The first epoch of the manifest under which the log began, if that is not the genesis manifest. */
   firstEpoch: v.optional(integerIn(0)),
 });
 
 /** The schema of `node.json`. Relative paths are resolved against its folder. */
 export const configSchema = strictSection({
   bank: text,
-  /** The genesis manifest, also after a reconfiguration. */
   manifest: v.optional(text, 'manifest.json'),
-  /** Either a `keystore` file or the socket of a remote `signer`. */
   keys: strictSection({
     keystore: v.optional(text),
     passwordFile: v.optional(text),
     maxKdfCost: v.optional(integerIn(1, 24)),
     signer: v.optional(text),
   }),
-  /**
-   * The state folder. It holds one store for each manifest in `from-E`, where E is its first epoch. `node
-   * init` or `--log new` creates `from-0`.
-   */
   directory: v.optional(text, 'state'),
-  /**
-   * The results folder. It holds a folder for each epoch, such as `000000`, with at least `seal.json` and
-   * `epoch.json`.
-   */
   results: v.optional(text, 'results'),
-  /** The number of newest result folders to keep. By default all are kept. */
   keepResults: v.optional(integerIn(1)),
-  /** The folder of the break ledger: its journal, promises and overrides. It must be backed up. */
   ledger: v.optional(text, 'ledger'),
-  /**
-   * Whether to also write `breaks-unmasked.csv` if the schema has sensitive fields. That file is never served
-   * over HTTP.
-   */
   unmaskedBreaks: v.optional(flag, false),
-  /**
-   * The folder that the node watches for reconfigurations. `E.manifest.json` there is the operator's consent
-   * to that manifest from epoch E on, and `E.keystore.json` holds the bank's new keys, if they change. The
-   * nodes then sign, collect a quorum of signatures, write `E.succession.json` and switch over.
-   */
   successors: v.optional(text, 'successors'),
-  transport: v.optional(oneOf(['tls', 'libp2p']), 'tls'),
-  listen: address,
-  /** The address of each bank, by name. This bank may be included. */
-  peers: v.record(text, address, 'must be an object of addresses by bank'),
-  /** The bank's records. Without them the node takes part in no epoch. */
+  transport: v.optional(oneOf(['tls', 'libp2p', 'custom']), 'tls'),
+  listen: v.optional(address),
+  peers: v.optional(v.record(text, address, 'must be an object of addresses by bank'), {}),
   data: v.optional(
     strictSection({
-      /**
-       * The export: the source of the bank's records for each epoch. `{epoch}` stands for the epoch's number.
-       */
       source: text,
       skipBadRows: v.optional(flag, false),
-      /** The last day whose rows are read: a date, or a number of days before the day of the epoch. */
       asOf: v.optional(
         v.union(
           [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
           'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
         ),
       ),
-      /** Conditions that rows must meet. */
       where: v.optional(
         v.array(
           v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
           'must be a list of conditions',
         ),
       ),
-      /** The age above which an export is rejected. */
       maxAgeSeconds: v.optional(integerIn(1)),
     }),
   ),
   epochs: v.optional(epochsSchema, {}),
   replication: v.optional(replicationSchema),
-  /** The ceremony's `proving.zkey`, if the manifest requires proofs. */
   proofKeys: v.optional(text),
-  /** The maximum number of threads for OPRF arithmetic. The default is the number of cores. */
   oprfThreads: v.optional(integerIn(0, 256)),
   http: v.optional(strictSection({ listen: address, tokenFile: text })),
-  /** The number of sealed epochs that the store keeps for banks that need to catch up. */
   keepEpochs: v.optional(integerIn(2), 1000),
-  /** The time that a stopping node waits for the current epoch to end. */
   stopMs: v.optional(integerIn(0), 60_000),
   logLevel: v.optional(oneOf(['debug', 'info', 'warn', 'error']), 'info'),
 });
@@ -185,11 +135,21 @@ export const configSchema = strictSection({
 /** The contents of `node.json`, with defaults applied. */
 export type NodeConfig = v.InferOutput<typeof configSchema>;
 
-/** An error in a configuration file, with its position. */
+/** A configuration that is given as an object. */
+export interface ConfigObject {
+  readonly value: unknown;
+  /** The folder against which relative paths are resolved. */
+  readonly folder: string;
+}
+
+/** The origin of a configuration: the path of a JSON file, or an object. */
+export type ConfigSource = string | ConfigObject;
+
+/** An error in a configuration. The line and column are null if it was given as an object. */
 export interface ConfigProblem {
   readonly file: string;
-  readonly line: number;
-  readonly column: number;
+  readonly line: number | null;
+  readonly column: number | null;
   /** The path of the member, such as `peers.north`. */
   readonly member: string;
   readonly reason: string;
@@ -197,7 +157,7 @@ export interface ConfigProblem {
 
 /** Formats a problem as `file:line:column: member: reason`. */
 export const formatProblem = ({ file, line, column, member, reason }: ConfigProblem): string =>
-  printable(`${file}:${line}:${column}: ${member || 'the file'}: ${reason}`);
+  printable(`${formatPosition(file, line, column)}: ${member || (line === null ? 'the object' : 'the file')}: ${reason}`);
 
 /** The former names of members, with their current names. */
 const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
@@ -210,21 +170,25 @@ const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /**
- * A JSON file that is validated against a schema. It collects all problems, so that they can be fixed in one
+ * A JSON file, or an object in its place, that is validated against a schema. It collects all problems, so that they can be fixed in one
  * go.
  */
 export class CheckedFile<T extends v.ObjectEntries> {
   readonly problems: ConfigProblem[] = [];
   /** The top-level members that passed validation. An unknown member inside one does not exclude it. */
   readonly valid: Partial<v.InferOutput<v.ObjectSchema<T, undefined>>>;
-  readonly #text: string;
+  /** The path of the file, or `config` for an object. */
+  readonly file: string;
+  readonly #text: string | null;
 
   /** @throws `INPUT_UNREADABLE` if the file is not JSON */
   constructor(
-    readonly file: string,
+    source: ConfigSource,
     schema: v.ObjectSchema<T, undefined>,
   ) {
-    const { json, text } = readJsonText(file);
+    const isFile = typeof source === 'string';
+    const { json, text } = isFile ? readJsonText(source) : { json: source.value, text: null };
+    this.file = isFile ? source : 'config';
     this.#text = text;
     const { issues = [], output } = v.safeParse(schema, json);
     const valid: Record<string, unknown> = typeof output === 'object' ? { ...output } : {};
@@ -240,7 +204,8 @@ export class CheckedFile<T extends v.ObjectEntries> {
   }
 
   report(member: string, reason: string): void {
-    this.problems.push({ file: this.file, ...findMember(this.#text, member), member, reason });
+    const position = this.#text === null ? { line: null, column: null } : findMember(this.#text, member);
+    this.problems.push({ file: this.file, ...position, member, reason });
   }
 
   /**
@@ -270,8 +235,9 @@ export class CheckedFile<T extends v.ObjectEntries> {
  * Reads `node.json`, validates its shape and makes its paths absolute.
  * @throws `INPUT_UNREADABLE`
  */
-export function readConfig(file: string): CheckedFile<typeof configSchema.entries> {
-  const checked = new CheckedFile(file, configSchema);
+export function readConfig(source: ConfigSource): CheckedFile<typeof configSchema.entries> {
+  const checked = new CheckedFile(source, configSchema);
+  const folder = typeof source === 'string' ? dirname(source) : source.folder;
   const { valid } = checked;
   const anchor = <K extends string>(
     part: { [key in K]?: string | undefined } | undefined,
@@ -279,7 +245,7 @@ export function readConfig(file: string): CheckedFile<typeof configSchema.entrie
   ): void => {
     for (const key of keys) {
       const path = part?.[key];
-      if (part && path && !/^\w+:\/\//.test(path)) part[key] = resolve(dirname(file), path);
+      if (part && path && !/^\w+:\/\//.test(path)) part[key] = resolve(folder, path);
     }
   };
   anchor(valid, 'manifest', 'directory', 'results', 'ledger', 'successors', 'proofKeys');

@@ -13,6 +13,7 @@ import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { usageError } from '../../system/errors.js';
 import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
 import { Node } from '../host/node.js';
 import { RemoteSignerNode } from '../host/remote-signer-node.js';
@@ -56,12 +57,13 @@ export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration)
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
 
 /**
- * Loads the factory for a kind of transport.
- * @throws `LINK_PACKAGES` if the packages of libp2p are missing
+ * Loads the factory for a built-in kind of transport.
+ * @throws `LINK_PACKAGES` if the packages of libp2p are missing; `USAGE_INVALID` if the kind is `custom`
  */
 export async function loadTransport(
   kind: NodeConfig['transport'],
 ): Promise<(options: TcpOptions) => TcpTransport> {
+  if (kind === 'custom') usageError('is custom, so a program must pass its own transport to openBank');
   if (kind === 'tls') return tlsTransport;
   await loadLibp2p();
   return libp2pTransport;
@@ -78,7 +80,7 @@ async function linkFactoryOf(
 ): Promise<LinksFor> {
   const { bank, listen } = config;
   if (transport) return (membership) => transport.links({ ...membership, bank, onEvent });
-  const tcp = (await loadTransport(config.transport))({ listen, peers: config.peers });
+  const tcp = (await loadTransport(config.transport))({ listen: listen!, peers: config.peers });
   return (membership, peers) => {
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
     return tcp.links({ ...membership, bank, onEvent });

@@ -19,7 +19,7 @@ import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { loadSqlite } from '../sqlite/sqlite-store.js';
 import type { LogState } from '../storage/store.js';
-import { type ConfigProblem, hasLog, keystoreFile, readConfig } from './config.js';
+import { type ConfigProblem, type ConfigSource, hasLog, keystoreFile, readConfig } from './config.js';
 import { hasJoinedEpoch, loadTransport, signerSocket } from './connected-bank.js';
 import { readRecords } from './data-source.js';
 import { Keyring } from './keyring.js';
@@ -43,7 +43,15 @@ export interface InspectOptions {
    */
   readonly thorough?: boolean;
   /** The state of the write-ahead log as given by `--log`. Without it, a log must exist. */
-  readonly log?: LogState;
+  readonly log?: LogState | undefined;
+  /** Whether to accept a configuration that leaves the records or the transport to a program. */
+  readonly embedded?: boolean;
+  /** The program's records, which take the place of `data`. */
+  readonly records?: NodeSetup['records'];
+  /** The program's transport, which takes the place of `transport`, `listen` and `peers`. */
+  readonly transport?: NodeSetup['transport'];
+  /** The keystore's password, which takes the place of `keys.passwordFile`. */
+  readonly password?: string | undefined;
 }
 
 type CheckedConfig = ReturnType<typeof readConfig>;
@@ -58,14 +66,14 @@ const MAX_ROWS = 100;
  * @throws `INPUT_UNREADABLE` if the file is not JSON
  */
 export async function inspectNode(
-  file: string,
+  source: ConfigSource,
   options: InspectOptions,
   terminal?: KeystoreTerminal,
 ): Promise<{ setup: NodeSetup | null; problems: ConfigProblem[] }> {
-  const checked = readConfig(file);
-  const { bank, manifest, successors, keys, proofKeys, transport } = checked.valid;
+  const checked = readConfig(source);
+  const { bank, manifest, successors, keys, proofKeys } = checked.valid;
   const suite = defaultSuite(await loadBls());
-  await checkPaths(checked);
+  await checkPaths(checked, source);
   const first = manifest
     ? await checked.check('manifest', () => genesisConfiguration(readManifestFile(manifest, suite)))
     : undefined;
@@ -73,13 +81,12 @@ export async function inspectNode(
     first && successors
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
-  if (transport) await checked.check('transport', () => loadTransport(transport));
+  await checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
-  if (checked.valid.data && consortium?.manifest.hasTable === false)
-    checked.report('data', 'has no effect, because the consortium has no table');
+  checkRecords(checked, consortium, options);
   if (consortium) await checked.check('manifest', () => checkedScheme(consortium.manifest.banks));
   const keyring =
-    bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal) : null;
+    bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal, options.password) : null;
   await checkKeys(checked, consortium, keyring, options);
   let proving: NodeSetup['proving'] = {};
   if (consortium && keys?.keystore) {
@@ -94,17 +101,19 @@ export async function inspectNode(
   }
   const machine = await checkReplication(checked, options);
   if (consortium && options.thorough) await checkRuntimeInputs(checked, consortium, keyring, suite);
-  const problems = checked.problems.sort((a, b) => a.line - b.line || a.column - b.column);
+  const problems = checked.problems.sort((a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0));
   if (problems.length === 0)
     return {
       problems,
       setup: {
-        file,
+        source,
         config: checked.orThrow(),
         consortium: consortium!,
         suite,
         keyring: keyring!,
         proving,
+        records: options.records,
+        transport: options.transport,
         machine,
       },
     };
@@ -131,19 +140,57 @@ async function checkLog(
     );
 }
 
+/** Returns whether a member was left out, as opposed to being invalid. */
+const isAbsent = ({ valid, problems }: CheckedConfig, member: keyof CheckedConfig['valid']): boolean =>
+  !valid[member] && !problems.some((each) => each.member.startsWith(member));
+
+/** Checks that the node has records if it needs them, and only then. */
+function checkRecords(
+  checked: CheckedConfig,
+  consortium: ConsortiumConfiguration | undefined,
+  { records, embedded }: InspectOptions,
+): void {
+  const { data, epochs } = checked.valid;
+  if ((data || records) && consortium?.manifest.hasTable === false)
+    checked.report(records ? 'records' : 'data', 'has no effect, because the consortium has no table');
+  if (records || embedded || !isAbsent(checked, 'data')) return;
+  if (isAbsent(checked, 'replication'))
+    checked.report(
+      'data',
+      'is missing; a node needs data for epochs (or the option records of openBank), or replication, or both',
+    );
+  if (epochs?.cron || epochs?.follow.length) checked.report('epochs', 'has no effect without data');
+}
+
+/**
+ * Checks a built-in transport and its addresses. Addresses of banks outside the manifest are allowed: those
+ * banks may be about to join, or have left.
+ */
+async function checkTransport(
+  checked: CheckedConfig,
+  consortium: ConsortiumConfiguration | undefined,
+  options: InspectOptions,
+): Promise<void> {
+  const { transport, bank, peers } = checked.valid;
+  if (options.transport || (transport === 'custom' && options.embedded)) return;
+  if (transport) await checked.check('transport', () => loadTransport(transport));
+  if (transport === 'custom') return;
+  if (isAbsent(checked, 'listen')) checked.report('listen', 'is missing');
+  if (!consortium || !peers) return;
+  const ids = consortium.manifest.banks.map(({ id }) => id);
+  for (const id of ids.filter((each) => each !== bank)) {
+    const twin = ids.find((other) => peers[other] === peers[id]);
+    if (!Object.hasOwn(peers, id)) checked.report(`peers.${id}`, 'is missing');
+    else if (twin !== id) checked.report(`peers.${id}`, `is also the address of ${twin}`);
+  }
+}
+
 /** Checks the `replication` section, and returns the state machine that it names. */
 async function checkReplication(
   checked: CheckedConfig,
   { log, thorough }: InspectOptions,
 ): Promise<NodeSetup['machine']> {
-  const { valid } = checked;
-  const { replication, keys, directory } = valid;
-  const isAbsent = (member: 'data' | 'replication'): boolean =>
-    !valid[member] && !checked.problems.some((each) => each.member.startsWith(member));
-  if (isAbsent('data') && isAbsent('replication'))
-    checked.report('data', 'is missing; a node needs data for epochs, or replication, or both');
-  if (isAbsent('data') && (valid.epochs?.cron || valid.epochs?.follow.length))
-    checked.report('epochs', 'has no effect without data');
+  const { replication, keys, directory } = checked.valid;
   if (replication && keys?.signer)
     checked.report(
       'replication',
@@ -167,9 +214,9 @@ async function checkReplication(
   return checked.check('replication.machine', () => loadMachine(file));
 }
 
-async function checkPaths(checked: CheckedConfig): Promise<void> {
+async function checkPaths(checked: CheckedConfig, source: ConfigSource): Promise<void> {
   const { valid } = checked;
-  await checked.check('', () => expectPermissions(checked.file, 'trusted'));
+  if (typeof source === 'string') await checked.check('', () => expectPermissions(source, 'trusted'));
   for (const member of ['manifest', 'successors', 'results', 'directory'] as const) {
     const path = valid[member];
     if (!path) continue;
@@ -190,23 +237,14 @@ async function checkPaths(checked: CheckedConfig): Promise<void> {
   );
 }
 
-/**
- * Checks the bank names and addresses. Addresses of banks outside the manifest are allowed: those banks may
- * be about to join, or have left.
- */
+/** Checks that the banks which the configuration names are in the manifest. */
 function checkBanks(checked: CheckedConfig, { manifest }: ConsortiumConfiguration): void {
-  const { bank, peers, epochs } = checked.valid;
+  const { bank, epochs } = checked.valid;
   const ids = manifest.banks.map(({ id }) => id);
   const unknown = `is not in the manifest, which has ${ids.join(', ')}`;
   if (bank && !ids.includes(bank)) checked.report('bank', unknown);
   for (const [i, id] of (epochs?.follow ?? []).entries())
     if (!ids.includes(id)) checked.report(`epochs.follow[${i}]`, unknown);
-  if (!peers) return;
-  for (const id of ids.filter((each) => each !== bank)) {
-    const twin = ids.find((other) => peers[other] === peers[id]);
-    if (!Object.hasOwn(peers, id)) checked.report(`peers.${id}`, 'is missing');
-    else if (twin !== id) checked.report(`peers.${id}`, `is also the address of ${twin}`);
-  }
 }
 
 async function checkKeys(
@@ -217,7 +255,8 @@ async function checkKeys(
 ): Promise<void> {
   const { keys, bank, successors } = checked.valid;
   if (!keys) return;
-  const { keystore, passwordFile, signer } = keys;
+  const { keystore, signer } = keys;
+  const passwordFile = options.password === undefined ? keys.passwordFile : undefined;
   if (signer ? (keystore ?? passwordFile) : !keystore)
     return checked.report('keys', 'must have either a keystore or a signer');
   if (!keystore) return;
@@ -261,7 +300,8 @@ async function checkRuntimeInputs(
   keyring: Keyring | null,
   suite: Suite,
 ): Promise<void> {
-  const { data, bank = '', keys, directory, successors, peers } = checked.valid;
+  const { data, bank = '', keys, directory, successors, transport } = checked.valid;
+  const peers = transport === 'custom' ? undefined : checked.valid.peers;
   const isUsable = (member: string): boolean => !checked.problems.some((each) => each.member === member);
   const epoch = Math.max(
     consortium.chain.epoch,

@@ -20,7 +20,11 @@ export class Keyring {
     private readonly config: Pick<NodeConfig, 'bank' | 'keys' | 'successors'>,
     private readonly suite: Suite,
     private readonly terminal?: KeystoreTerminal,
-  ) {}
+    /** The password that a program gave. It takes the place of the password file and the environment. */
+    password?: string,
+  ) {
+    this.#password = password;
+  }
 
   /**
    * Returns the bank's secrets under a configuration.

@@ -1,10 +1,6 @@
-import { destination, type Logger, pino, stdTimeFunctions } from 'pino';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import type { NodeConfig } from './config.js';
 
-/** The size limit of the lines that wait for a slow reader or disk. Further lines are dropped and counted. */
-const MAX_BUFFER_BYTES = 1 << 22;
 /** The time during which repetitions of a throttled event are only counted. */
 const THROTTLE_MS = 10_000;
 const MAX_THROTTLED_EVENTS = 1024;
@@ -17,29 +13,10 @@ export type LogFields = Readonly<
   Record<string, string | number | boolean | null | undefined | readonly string[]>
 >;
 
-/**
- * Opens a logger that writes JSON lines to standard output (1) or standard error (2). A failed write does not
- * stop the node.
- */
-export function openLogger({ logLevel: level, bank }: NodeConfig, dest: 1 | 2): Logger {
-  const stream = destination({ dest, sync: true, maxLength: MAX_BUFFER_BYTES, retryEAGAIN: () => false });
-  let dropped = 0;
-  stream.on('error', () => {});
-  stream.on('drop', () => {
-    dropped++;
-    stream.write(''); // Retries the buffered lines.
-  });
-  return pino(
-    {
-      level,
-      base: { bank, pid: process.pid },
-      timestamp: stdTimeFunctions.isoTime,
-      formatters: { level: (label) => ({ level: label }) },
-      mixin: () => (dropped > 0 ? { droppedLines: dropped } : {}),
-    },
-    stream,
-  );
-}
+type LogLevel = 'debug' | 'info' | 'warn' | 'error';
+
+/** A logger with a method for each level, such as pino or `console`. */
+export type Logger = { readonly [level in LogLevel]: (fields: LogFields, event: string) => void };
 
 /** Returns the code and the message of an error as log fields. */
 export const errorFields = (error: unknown): { code: string; reason: string } => ({
@@ -53,10 +30,14 @@ export class NodeLog {
   /** Called for each {@link alert}, to show it on the operator page. */
   onAlert: (level: 'warn' | 'error', sentence: string) => void = () => {};
 
-  constructor(private readonly logger: Logger) {}
+  constructor(private readonly logger?: Logger) {}
 
-  write(level: NodeConfig['logLevel'], event: string, fields: LogFields = {}): void {
-    this.logger[level](fields, event);
+  write(level: LogLevel, event: string, fields: LogFields = {}): void {
+    try {
+      this.logger?.[level](fields, event);
+    } catch {
+      // A broken logger must not stop the bank, and there is nowhere to report it.
+    }
   }
 
   /** Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. */
@@ -69,7 +50,7 @@ export class NodeLog {
    * Logs an event at most `times` times in ten seconds for each code and peer. The next line reports how many
    * were suppressed.
    */
-  throttled(level: NodeConfig['logLevel'], event: string, fields: LogFields = {}, times = 1): void {
+  throttled(level: LogLevel, event: string, fields: LogFields = {}, times = 1): void {
     const key = [event, fields.code, fields.peer].join();
     const known = this.#recent.get(key);
     const now = performance.now();

@@ -113,6 +113,13 @@ export function latestConfiguration(
   }, known);
 }
 
+/** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */
+export function configurationAt(latest: ConsortiumConfiguration, epoch: number): ConsortiumConfiguration {
+  let consortium = latest;
+  while (consortium.previous && consortium.chain.epoch > epoch) consortium = consortium.previous;
+  return consortium;
+}
+
 /** Returns the path of the signed reconfiguration that takes effect in `epoch`. */
 export const reconfigurationFile = (folder: string, epoch: number): string =>
   join(folder, `${epoch}.succession.json`);

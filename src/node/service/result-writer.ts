@@ -14,7 +14,11 @@ import { epochFolder } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
 import type { NodeConfig } from './config.js';
-import { type ConsortiumConfiguration, latestConfiguration } from './reconfiguration.js';
+import { DIFFERENCES_FILE, differencesJsonl } from './differences-file.js';
+import { type ConsortiumConfiguration, configurationAt, latestConfiguration } from './reconfiguration.js';
+
+/** The permissions of an epoch's folder. It holds the bank's records, so other users must not enter it. */
+const FOLDER_MODE = 0o750;
 
 /** The details in `epoch.json` about an epoch that this node began. */
 export interface EpochInfo {
@@ -130,13 +134,15 @@ export class ResultWriter {
           state === 'complete'
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
+        if (state === 'complete')
+          files.set(DIFFERENCES_FILE, differencesJsonl(manifest.schema, sealed.outcome!, this.config.unmaskedBreaks));
         for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
         const run = runFields(runOf(sealed.seal.header));
         files.set(
           'epoch.json',
           jsonText({ version: 1, epoch, bank, state, written: new Date(), ...run, ...info }),
         );
-        replaceDirectory(folder, files);
+        replaceDirectory(folder, files, FOLDER_MODE);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');
       this.progress.published = epoch + 1;
@@ -194,9 +200,7 @@ export function ledgerOf(config: NodeConfig, known: ConsortiumConfiguration, sui
   let latest = known;
   const manifestAt = (epoch: number) => {
     latest = latestConfiguration(latest, config.successors, suite);
-    let consortium = latest;
-    while (consortium.previous && consortium.chain.epoch > epoch) consortium = consortium.previous;
-    return consortium.manifest;
+    return configurationAt(latest, epoch).manifest;
   };
   return new Ledger({ bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt });
 }

@@ -1,5 +1,5 @@
 /**
- * The long-running service behind `concordat node`.
+ * The long-running service behind `openBank` and `concordat node`.
  *
  * `inspectNode` validates the configuration and yields a setup. {@link NodeService} then runs one `Session`
  * for each manifest. A session waits at the start barrier, reads the bank's export and hands it to the bank,
@@ -42,11 +42,15 @@ import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 /** The options for one run of a node, which are not part of `node.json`. */
 export interface ServiceOptions {
   /** Whether to request one epoch and stop after it. */
-  readonly once?: boolean;
+  readonly once?: boolean | undefined;
   /** The last epoch to request. The node stops when it is sealed. */
-  readonly until?: number;
+  readonly until?: number | undefined;
   /** The expected state of the write-ahead log when the store is first opened. */
-  readonly log?: LogState;
+  readonly log?: LogState | undefined;
+  /** Receives the errors that the service waits out or retries. It must not throw. */
+  readonly onError?: (error: unknown) => void;
+  /** Called whenever the state of the service may have changed. It must not throw. */
+  readonly onChange?: () => void;
 }
 
 /** The shortest pause between ticks, however many messages a peer sends. */
@@ -102,12 +106,32 @@ export class NodeService {
     log.onAlert = (level, sentence) => this.monitor.notice(level, sentence);
   }
 
+  /** The latest configuration that the node has switched to. */
+  get consortium(): ConsortiumConfiguration {
+    return this.#consortium;
+  }
+
+  /** The first epoch whose results have not been written. */
+  get published(): number {
+    return this.#results.progress.published;
+  }
+
+  /** Whether the bank is connected, and has recovered its position. */
+  get isInService(): boolean {
+    return this.#isResumed;
+  }
+
+  /** Whether the node has records, and so takes part in epochs. */
+  get hasRecords(): boolean {
+    return Boolean(this.setup.records ?? this.#config.data);
+  }
+
   /**
    * Requests the next epoch. While an epoch runs, the request is for that one, so that requests at several
    * banks lead to a single epoch.
    */
   request(): { epoch: number } | { refused: string } {
-    if (!this.#config.data) return { refused: 'this node has no data, so it takes part in no epoch' };
+    if (!this.hasRecords) return { refused: 'this node has no data, so it takes part in no epoch' };
     if (this.#stopAt !== null || !this.#session || !this.#isResumed)
       return { refused: 'the node is starting or stopping' };
     this.#requested = Math.max(this.#session.epoch, this.#session.barrier.board.epoch);
@@ -157,6 +181,8 @@ export class NodeService {
         if (!TRANSIENT_ERRORS.test(fields.code)) throw error;
         this.#failure = fields.reason;
         this.log.alert('error', 'out of service', fields);
+        this.options.onError?.(error);
+        this.options.onChange?.();
         this.#isWoken = false;
         if (this.#stopAt === null) await this.#sleep(this.#retryMs);
         this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS);
@@ -179,6 +205,8 @@ export class NodeService {
       monitor: this.monitor,
       results: this.#results,
       schedule: this.#schedule,
+      records: this.setup.records,
+      report: (error) => this.options.onError?.(error),
       isRequested: (epoch) =>
         this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1),
       wake: () => this.#wake(),
@@ -195,7 +223,7 @@ export class NodeService {
     try {
       if (this.#stopAt !== null) return;
       this.log.write('info', 'listening', {
-        listen: config.listen,
+        listen: this.setup.transport ? null : config.listen,
         consortiumId: toHex(consortium.manifest.consortiumId),
       });
       await session.resume(connected);
@@ -204,13 +232,14 @@ export class NodeService {
       this.#failure = null;
       this.log.write('info', 'in service', { epoch: session.epoch });
       while (!(await this.#tick(session, connected))) {
+        this.options.onChange?.();
         await this.#sleep(TICK_MS);
         if (failure) throw failure;
       }
     } finally {
       this.#bank = null;
       this.#isResumed = false;
-      await connected.close();
+      await Promise.all([session.reader.close(), connected.close()]);
     }
   }
 
@@ -235,7 +264,7 @@ export class NodeService {
     );
     await session.tick(
       connected,
-      this.#config.data !== undefined &&
+      this.hasRecords &&
         this.#stopAt === null &&
         isWritten &&
         isSuccessorChecked &&
@@ -302,10 +331,11 @@ export class NodeService {
   async #prepare(consortium: ConsortiumConfiguration, onNoShare?: () => void): Promise<NodeConfig> {
     const { bank, keys } = this.#config;
     if (consortium.manifest.indexOf(bank) < 0) return this.#config;
-    const { peers, data } = readConfig(this.setup.file).orThrow();
+    const checked = readConfig(this.setup.source);
+    const { peers, data } = checked.orThrow();
     for (const { id } of consortium.manifest.banks)
-      if (id !== bank && !Object.hasOwn(peers, id))
-        usageError(`${this.setup.file}: peers has no address of ${id}`);
+      if (id !== bank && !this.setup.transport && !Object.hasOwn(peers, id))
+        usageError(`${checked.file}: peers has no address of ${id}`);
     await checkedScheme(consortium.manifest.banks);
     if (!keys.signer) {
       expectProver({ ...this.setup.proving, manifest: consortium.manifest });
@@ -358,6 +388,7 @@ export class NodeService {
     } catch (error) {
       this.#retryAt.set(event, nextAttemptAt(start));
       this.log.alert('error', event, errorFields(error));
+      this.options.onError?.(error);
       return false;
     }
   }
@@ -399,7 +430,7 @@ export class NodeService {
     const { manifest, chain } = this.#session?.consortium ?? this.#consortium;
     const { next } = this.#schedule;
     const [failedWork] = this.#retryAt.keys();
-    const epochReason = this.#config.data ? this.#session?.notReadyReason : null;
+    const epochReason = this.hasRecords ? this.#session?.notReadyReason : null;
     const reason =
       failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
     const notReadyReason = this.#isResumed ? reason : 'it is starting';

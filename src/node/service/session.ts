@@ -21,9 +21,10 @@ import { replaceFile } from '../../system/output.js';
 import { datasetCodec } from '../host/signer-requests.js';
 import { lingerMs } from '../host/wait.js';
 import { describeWait, OprfStatusTracker } from '../operator/oprf-status.js';
-import { readRecords } from './data-source.js';
+import { bankError } from './bank-error.js';
 import { errorFields } from './logger.js';
 import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from './reconfiguration.js';
+import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
@@ -32,6 +33,9 @@ export const TICK_MS = 200;
 
 /** The errors of `reconcile` that say only that the epoch goes on in another way. */
 const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];
+
+/** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
+const MIN_READ_INTERVAL_MS = 200;
 
 /** The records of one run. */
 interface RunRecords {
@@ -60,6 +64,7 @@ export class Session {
   readonly barrier: StartBarrier;
   /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
+  readonly reader: RecordReader;
   proposal: Proposal | null = null;
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
@@ -72,6 +77,8 @@ export class Session {
   #begun: { run: number; info: EpochInfo; wasLate: boolean; at: number } | null = null;
   /** The code of the error with which the last read failed. */
   #unreadable: string | null = null;
+  /** The read for whose answer the barrier waits. */
+  #reading: { readonly run: number; readonly since: number } | null = null;
   #abstains = false;
   #statusEpoch = -1;
 
@@ -84,6 +91,7 @@ export class Session {
     const { manifest, chain } = consortium;
     const { config, schedule, results } = dependencies;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
+    this.reader = new RecordReader(manifest, dependencies);
     this.#stored = this.#load('records', (contents) => decode(this.#recordsCodec, contents));
     const create = (saved?: Uint8Array) =>
       new StartBarrier({
@@ -228,10 +236,14 @@ export class Session {
     for (const entry of persist) this.#save('barrier', entry);
     for (const { to, bytes } of send) connected.announce(to, bytes);
     this.#reportProgress();
+    this.#abandonSupersededRead();
     for (const each of output)
       if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
-    if (connected.oprf && facts.mayEnter && !barrier.isWanted && !barrier.status.consent)
-      await this.oprf!.prefetch(connected.oprf, epoch, () => this.#readRecords(epoch, barrier.status.wish));
+    const isIdle = facts.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
+    if (connected.oprf && isIdle)
+      this.oprf!.prefetch(connected.oprf, epoch, () => this.reader.readAhead(epoch, barrier.status.wish)).catch(
+        this.dependencies.fail,
+      );
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
@@ -256,7 +268,9 @@ export class Session {
   async #perform(output: BarrierOutput, connected: ConnectedBank): Promise<void> {
     switch (output.type) {
       case 'read':
-        return this.#readFor(output);
+        // The read may take long, and the bank must serve the others meanwhile.
+        this.#readFor(output).catch(this.dependencies.fail);
+        return;
       case 'begin':
         return this.#begin(output, connected);
       case 'withdraw':
@@ -305,35 +319,50 @@ export class Session {
     });
   }
 
-  #readRecords(epoch: number, due: number) {
-    // The name `books` is part of the on-disk format.
-    const { config } = this.dependencies;
-    return readRecords(
-      { ...config, cacheFolder: join(config.directory, 'books'), due },
-      this.consortium.manifest,
-      epoch,
-    );
-  }
-
   async #readFor({ epoch, run }: { readonly epoch: number; readonly run: number }): Promise<void> {
-    const { log } = this.dependencies;
+    const { log, report, records } = this.dependencies;
+    this.#reading = { run, since: performance.now() };
     try {
-      const { isCurrent, expiresAt, notices, skipped, ...read } = await this.#readRecords(epoch, run);
-      if (epoch !== this.epoch) return;
+      const read = await this.reader.read(epoch, run);
+      if (!read || epoch !== this.epoch) return;
+      const { isCurrent, expiresAt, notices, skipped } = read;
       const before = this.#read?.dataset;
       const dataset = this.#keepsOprfOutputs(before, read.dataset) ? before! : read.dataset;
       this.#read = { epoch, run, dataset, isCurrent, info: { records: dataset.size, notices, skipped } };
+      this.#reading = null;
       this.#unreadable = null;
       if (skipped > 0) log.alert('warn', 'rows left out', { epoch, rows: skipped });
       this.step({ type: 'records', expiresAt });
     } catch (error) {
       if (epoch !== this.epoch) return;
+      this.#reading = null;
       const { code } = errorFields(error);
       this.#unreadable = code;
-      // The reader's message is not logged, because it may quote a cell.
-      log.alert('error', 'records unreadable', { epoch, code, reason: '`concordat node check` says why' });
+      // The error's message is not logged, because it may quote a cell.
+      const reason = records ? 'the option onError receives the cause' : '`concordat node check` says why';
+      log.alert('error', 'records unreadable', { epoch, code, reason });
+      report(error);
       this.step({ type: 'unreadable' });
     }
+  }
+
+  /** Gives up a read for a run that the bank has left, so that a read that hangs does not block the next run. */
+  #abandonSupersededRead(): void {
+    if (!this.#reading) return;
+    const { run, since } = this.#reading;
+    const elapsed = performance.now() - since;
+    if (run === this.barrier.status.run || elapsed < MIN_READ_INTERVAL_MS) return;
+    if (elapsed > this.consortium.manifest.parameters.delta) this.#reportLateRecords();
+    this.#reading = null;
+    this.reader.abort('its run is superseded');
+    this.step({ type: 'read-abandoned' });
+  }
+
+  #reportLateRecords(): void {
+    const { epoch } = this;
+    const reason = `the banks moved on before this bank had read its records for epoch ${epoch}`;
+    this.dependencies.log.alert('warn', 'records late', { epoch, reason });
+    this.dependencies.report(bankError({ code: 'RECORDS_LATE', epoch }, reason));
   }
 
   /**
@@ -432,6 +461,9 @@ export class Session {
       this.#read = null;
       this.#begun = null;
       this.#unreadable = null;
+      if (this.#reading) this.#reportLateRecords();
+      this.#reading = null;
+      this.reader.abort('its epoch is sealed');
     }
     this.step({ type: 'sealed', next, run });
   }

@@ -57,7 +57,7 @@ const REPEAT_MS = 1000;
  * The longest time for which a node postpones stopping, or switching to the next manifest, to collect f + 1
  * signatures on the last seal.
  */
-const MAX_WAIT_MS = 120_000;
+export const MAX_SIGNATURE_WAIT_MS = 120_000;
 /** A message carries the sender's own signature, or null to request the receiver's. */
 const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
 
@@ -129,7 +129,7 @@ export class SealSignatureCollector {
     const awaited = new Set(
       executorsOf(seal.header, manifest.executors).filter((bank) => !set.signatures.has(bank)),
     );
-    const leaveAt = awaited.size > 0 ? performance.now() + MAX_WAIT_MS : 0;
+    const leaveAt = awaited.size > 0 ? performance.now() + MAX_SIGNATURE_WAIT_MS : 0;
     this.#rounds.set(epoch, {
       set,
       awaited,

@@ -6,7 +6,8 @@ import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { ReplicationAccess } from '../operator/replication-api.js';
 import type { Membership, PeerTransport, TransportFactory } from '../transport/types.js';
-import type { NodeConfig } from './config.js';
+import type { ConfigSource, NodeConfig } from './config.js';
+import type { RecordsFunction } from './record-reader.js';
 import type { Keyring } from './keyring.js';
 import type { LogReconfiguration } from './log-reconfiguration.js';
 import type { NodeLog } from './logger.js';
@@ -16,13 +17,15 @@ import type { SealSignatureCollector } from './signature-collector.js';
 
 /** The validated inputs with which a node starts. */
 export interface NodeSetup {
-  /** The path of `node.json`. */
-  readonly file: string;
+  /** The origin of `config`, which is read again when the manifest changes. */
+  readonly source: ConfigSource;
   readonly config: NodeConfig;
   readonly consortium: ConsortiumConfiguration;
   readonly suite: Suite;
   readonly keyring: Keyring;
   readonly proving: Pick<NodeOptions, 'prover'>;
+  /** The program's function that returns the bank's records. It takes the place of `config.data`. */
+  readonly records?: RecordsFunction | undefined;
   /** The state machine of the replicated log, if the node runs one. */
   readonly machine?: StateMachine | undefined;
   /** The caller's transport. It replaces the settings `transport`, `listen` and `peers`. */
@@ -65,6 +68,9 @@ export interface SessionDependencies {
   readonly monitor: Monitor;
   readonly results: ResultWriter;
   readonly schedule: Schedule;
+  readonly records?: RecordsFunction | undefined;
+  /** Tells the embedding program of an error that does not end the session. */
+  report(error: unknown): void;
   /** Returns whether the operator has requested this epoch. */
   isRequested(epoch: number): boolean;
   /** Triggers the next tick without waiting for its interval. */

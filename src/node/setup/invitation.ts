@@ -29,8 +29,8 @@ import {
 
 const FORMAT = 'concordat-invitation';
 
-/** The services that a consortium's nodes may run. */
-const SERVICES = ['epochs', 'decisions', 'log'] as const;
+/** The services that a consortium's nodes may run beside epochs. */
+const SERVICES = ['decisions', 'log'] as const;
 
 const invitationSchema = strictSection({
   format: v.literal(FORMAT, `must be ${FORMAT}`),
@@ -58,7 +58,7 @@ export function invitationDocument(
   roles: readonly string[],
 ): object {
   const [genesis, ...later] = configurationsUpTo(inForce);
-  const runs = { epochs: config.data, decisions: config.replication, log: config.replication?.machine };
+  const runs = { decisions: config.replication, log: config.replication?.machine };
   return {
     format: FORMAT,
     version: 1,

@@ -68,6 +68,8 @@ export type BarrierInput =
   | { readonly type: 'records'; readonly expiresAt: number | null }
   /** The answer to `read` if the export is missing, invalid or too old. */
   | { readonly type: 'unreadable' }
+  /** The answer to `read` if the host gave it up, because the bank has moved on to another run. */
+  | { readonly type: 'read-abandoned' }
   /** The bank has seen a commit certificate for this epoch. */
   | { readonly type: 'agreed'; readonly epoch: number }
   /** All epochs before `next` are sealed, the last of them in this run (0 if unknown). */
@@ -87,7 +89,7 @@ export type BarrierInput =
 
 /** A task or a report for the host. */
 export type BarrierOutput =
-  /** Read the export for this run, and answer with `records` or `unreadable`. */
+  /** Read the export for this run, and answer with `records`, `unreadable` or `read-abandoned`. */
   | { readonly type: 'read'; readonly epoch: number; readonly run: number }
   /** Store the records that were last read durably, in place of any stored before. */
   | { readonly type: 'store'; readonly epoch: number; readonly run: number }

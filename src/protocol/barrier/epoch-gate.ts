@@ -120,6 +120,11 @@ export class EpochGate {
     this.rereadAt = records ? null : retryTime(since.elapsed, now.elapsed);
   }
 
+  /** Forgets a read that the host gave up. It is not a failure, so the next read is not delayed. */
+  onReadAbandoned(): void {
+    this.reading = null;
+  }
+
   /**
    * Takes all steps that the statuses and the time allow.
    * @param due the scheduled time that calls for an epoch, or 0 for none

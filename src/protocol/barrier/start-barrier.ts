@@ -124,6 +124,9 @@ export class StartBarrier {
       case 'unreadable':
         gate.onRead(input.type === 'records' ? input : null, now);
         break;
+      case 'read-abandoned':
+        gate.onReadAbandoned();
+        break;
       case 'agreed':
         if (input.epoch === gate.epoch) gate.isAgreed = true;
         break;

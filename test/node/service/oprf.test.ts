@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
@@ -321,14 +322,12 @@ describe('entering an epoch under the private profile', () => {
   function approach() {
     const at = { now: 0, due: 1, granted: 5000, countsLost: false };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
-    const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
     const session = new Session(
       { manifest, chain: genesisChain(manifest), earlierEpochs: [] },
       {
         config: {
           bank: 'a',
           keys: {},
-          data,
           directory: world.path,
           results: world.path,
           epochs: { follow: [] },
@@ -337,6 +336,7 @@ describe('entering an epoch under the private profile', () => {
         monitor: { phase() {}, output() {}, notice() {} },
         results: { progress: { served: 0 } },
         schedule: { due: () => at.due },
+        records: { read: () => [{ k: 1, v: 'x' }] },
         isRequested: () => false,
         wake() {},
       } as unknown as SessionDependencies,
@@ -360,7 +360,10 @@ describe('entering an epoch under the private profile', () => {
         const status = { epoch: session.epoch, wish: at.due, stage, run: at.due, served: 0, consent: null };
         session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status) });
       }
-      for (let turn = 0; turn < 3; turn++) await session.tick(connected as unknown as ConnectedBank, true);
+      for (let turn = 0; turn < 3; turn++) {
+        await session.tick(connected as unknown as ConnectedBank, true);
+        await setImmediate();
+      }
       return session.barrier.status.stage;
     };
     return { at, session, evaluate, stageAt };

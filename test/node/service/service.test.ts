@@ -17,7 +17,8 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { configSchema, formatProblem } from '../../../src/node/service/config.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
-import * as logger from '../../../src/node/service/logger.js';
+import * as logger from '../../../src/cli/node-logger.js';
+import { NodeLog } from '../../../src/node/service/logger.js';
 import {
   genesisConfiguration,
   nextConfiguration,
@@ -101,7 +102,7 @@ describe('nodes in service', () => {
       const started = async () => {
         const { setup, problems } = await inspectNode(`${cwd}/node.json`, {});
         if (!setup) throw new Error(problems.map(formatProblem).join());
-        return new NodeService(setup, new logger.NodeLog(pino({ level: 'silent' }))).run();
+        return new NodeService(setup, new NodeLog(pino({ level: 'silent' }))).run();
       };
       await expect(started()).rejects.toThrow(remedy);
       rmSync(file);

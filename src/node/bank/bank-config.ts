@@ -1,0 +1,111 @@
+/**
+ * The configuration of a bank: the contents of `node.json`, which `concordat node init` writes. Relative paths are
+ * resolved against the folder of that file or, for an object, against the working directory. Unknown members are
+ * refused.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface BankConfig {
+  /** This bank's name in the manifest. */
+  bank: string;
+  /** The genesis manifest, also after a reconfiguration. The default is `manifest.json`. */
+  manifest?: string;
+  /** Either a `keystore` file or the socket of a remote `signer`. */
+  keys: {
+    /** The file with the bank's encrypted keys. */
+    keystore?: string;
+    /** The file with the keystore's password. The default is the environment variable `CONCORDAT_PASSWORD`. */
+    passwordFile?: string;
+    /** The highest accepted cost of the keystore's key derivation, as the exponent n of 2^n steps. */
+    maxKdfCost?: number;
+    /** The socket of `concordat signer run`. */
+    signer?: string;
+  };
+  /**
+   * The state folder, by default `state`. It holds one store for each manifest in `from-E`, where E is the
+   * manifest's first epoch.
+   */
+  directory?: string;
+  /**
+   * The results folder, by default `results`. It holds a folder for each epoch, such as `000000`, with at least
+   * `seal.json` and `epoch.json`.
+   */
+  results?: string;
+  /** The number of newest result folders to keep. By default all are kept. */
+  keepResults?: number;
+  /** The folder of the break ledger, by default `ledger`. It must be backed up. */
+  ledger?: string;
+  /**
+   * Whether to also keep the values of sensitive fields in breaks: in `breaks-unmasked.csv`, and in what
+   * {@link BankHandle.results} yields. They are never served over HTTP. The default is false.
+   */
+  unmaskedBreaks?: boolean;
+  /**
+   * The folder that the bank watches for reconfigurations, by default `successors`. `E.manifest.json` there is the
+   * operator's consent to that manifest from epoch E on, and `E.keystore.json` holds the bank's new keys, if they
+   * change. The banks then collect a quorum of signatures, write `E.succession.json` and switch over.
+   */
+  successors?: string;
+  /** The transport, by default `tls`. With `custom`, the program must pass its own to {@link openBank}. */
+  transport?: 'tls' | 'libp2p' | 'custom';
+  /** The `host:port` to listen on. A built-in transport requires it. */
+  listen?: string;
+  /** The `host:port` of each bank, by name. A built-in transport requires it. This bank may be included. */
+  peers?: Record<string, string>;
+  /** The source of the bank's records, unless a program supplies them. */
+  data?: {
+    /** The file or database that is read for each epoch. `{epoch}` stands for the epoch's number. */
+    source: string;
+    /** Whether to leave out unreadable rows. By default they keep the bank out of the epoch. */
+    skipBadRows?: boolean;
+    /** The last day whose rows are read: `yyyy-mm-dd`, or a number of days before the day of the epoch. */
+    asOf?: string | number;
+    /** Conditions that rows must meet. */
+    where?: string[];
+    /** The age above which a file is rejected. */
+    maxAgeSeconds?: number;
+  };
+  /** The times at which this bank requests an epoch. An epoch begins when f + 1 banks request it. */
+  epochs?: {
+    /** A cron expression of five fields, or of six with the seconds first. */
+    cron?: string;
+    /** The time zone of `cron`, by default `UTC`. */
+    timezone?: string;
+    /** The banks to follow: this bank requests an epoch whenever one of them does. */
+    follow?: string[];
+    /** The time to wait for the remaining banks once a quorum is ready. The default is 2Δ. */
+    gatherMs?: number;
+    /** The longest additional wait for banks that still request OPRF evaluations. The default is 15 minutes. */
+    oprfWaitMs?: number;
+    /**
+     * The additional wait, in milliseconds, for each OPRF evaluation granted to such a bank. The default is 5
+     * times the number of banks.
+     */
+    evaluationMs?: number;
+    /**
+     * Controls when OPRF outputs are requested ahead of an epoch. The default, `first`, does so only for the
+     * first records under each OPRF key.
+     */
+    oprfPrefetch?: 'first' | 'always' | 'never';
+  };
+  /** Turns on decisions and, with a `machine`, the replicated log. */
+  replication?: {
+    /** The ES module that exports the log's state machine as `machine`. It must be the same at all banks. */
+    machine?: string;
+    /** The first epoch of the manifest under which the log began, if that is not the genesis manifest. */
+    firstEpoch?: number;
+  };
+  /** The ceremony's `proving.zkey`, if the manifest requires proofs. */
+  proofKeys?: string;
+  /** The maximum number of threads for OPRF arithmetic. The default is the number of cores. */
+  oprfThreads?: number;
+  /** The `host:port` of the operator page, the API and the metrics, and the file with their bearer token. */
+  http?: { listen: string; tokenFile: string };
+  /** The number of sealed epochs that the store keeps for banks that need to catch up. The default is 1,000. */
+  keepEpochs?: number;
+  /** The time that a closing bank waits for the current epoch to end. The default is one minute. */
+  stopMs?: number;
+  /** The lowest level that `concordat node` logs, by default `info`. A program's logger receives all levels. */
+  logLevel?: 'debug' | 'info' | 'warn' | 'error';
+}

@@ -1,0 +1,46 @@
+import * as v from 'valibot';
+import { formatJsonPath } from '../../system/json-position.js';
+import { usageError } from '../../system/errors.js';
+import { strictSection } from '../service/config.js';
+import type { BankOptions } from './types.js';
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null;
+
+/** Returns the schema of an optional object that has these methods. */
+const withMethods = (names: readonly string[], message: string) =>
+  v.optional(
+    v.custom((value) => isObject(value) && names.every((name) => typeof value[name] === 'function'), message),
+  );
+
+const optionsSchema = strictSection({
+  config: v.custom(
+    (config) => typeof config === 'string' || (isObject(config) && !(config instanceof URL)),
+    'must be the path of node.json as a string, or its contents as an object',
+  ),
+  schema: v.optional(
+    v.custom(
+      (schema) => isObject(schema) && ArrayBuffer.isView(schema.digest),
+      'must come from defineSchema or parseSchema',
+    ),
+  ),
+  records: v.optional(v.function('must be a function, which is called for each run')),
+  transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
+  password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
+  logger: withMethods(['debug', 'info', 'warn', 'error'], 'must have the methods debug, info, warn and error'),
+  onError: v.optional(v.function('must be a function')),
+  writeAheadLog: v.optional(v.picklist(['new', 'lost'], 'must be new or lost')),
+} satisfies Record<keyof BankOptions, unknown>);
+
+/**
+ * Checks the options of `openBank`, for callers that the compiler does not check.
+ * @throws `USAGE_INVALID`, listing every mistake
+ */
+export function expectOptions(options: BankOptions): void {
+  const { issues } = v.safeParse(optionsSchema, options);
+  if (!issues) return;
+  const mistakes = issues.map(
+    ({ path = [], message }) => `${formatJsonPath(['options', ...path.map(({ key }) => key)])} ${message}`,
+  );
+  usageError(`openBank: ${mistakes.join('; ')}`);
+}

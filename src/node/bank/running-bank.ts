@@ -1,0 +1,327 @@
+/**
+ * A bank from start to stop, as `openBank` and `concordat node` run it. It checks the configuration, runs the
+ * `NodeService` and the operator's server, and answers the program's calls. It never touches the process: no
+ * signal handlers, no exit code, and no output except to the caller's logger.
+ */
+
+import { EventEmitter, once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
+import { decisionDocument } from '../../replication/decisions/document.js';
+import { asOutput, usageError } from '../../system/errors.js';
+import type { KeystoreTerminal } from '../keys/keystore.js';
+import { readToken } from '../operator/access.js';
+import {
+  castVote,
+  decidedEarlier,
+  type ReplicationAccess,
+  runningReplica,
+} from '../operator/replication-api.js';
+import { type OperatorServer, serveOperator } from '../operator/server.js';
+import { bankError } from '../service/bank-error.js';
+import { formatProblem, parseHostPort, storeFolder } from '../service/config.js';
+import { inspectNode } from '../service/inspect.js';
+import { errorFields, NodeLog } from '../service/logger.js';
+import { expectSchema } from '../service/record-reader.js';
+import { ledgerOf } from '../service/result-writer.js';
+import { NodeService, type ServiceOptions } from '../service/service.js';
+import { MAX_SIGNATURE_WAIT_MS } from '../service/signature-collector.js';
+import type { NodeSetup } from '../service/types.js';
+import { nodeFileSystem } from '../storage/file-system.js';
+import { FileLock } from '../storage/lock.js';
+import { expectOptions } from './options.js';
+import { ResultStore } from './result-store.js';
+import type { BankHandle, BankOptions, BankStatus, EpochResult } from './types.js';
+
+/** The options that only the command line has. */
+interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until'> {
+  /** The terminal on which a password may be asked for. */
+  readonly terminal?: KeystoreTerminal;
+}
+
+type Argument<Method extends 'results' | 'receipt'> = Parameters<BankHandle[Method]>[0];
+
+function expectEpoch(name: string, epoch: unknown, min: number): void {
+  if (!Number.isSafeInteger(epoch) || (epoch as number) < min)
+    usageError(`${name} must be the number of an epoch`);
+}
+
+/** The implementation of {@link BankHandle}. */
+export class RunningBank implements BankHandle {
+  /** Settles when the bank has stopped, with the result of `NodeService.run`. */
+  outcome!: Promise<boolean>;
+  closed!: Promise<void>;
+  readonly #service: NodeService;
+  readonly #results: ResultStore;
+  readonly #log: NodeLog;
+  /** Emits `change` whenever something may have happened that a call waits for. */
+  readonly #events = new EventEmitter().setMaxListeners(0);
+  #server: OperatorServer | null = null;
+  #isClosing = false;
+  /** The way in which the bank has ended, or null while it runs. */
+  #end: { readonly isFailed: boolean; readonly error?: unknown } | null = null;
+
+  private constructor(
+    private readonly setup: NodeSetup,
+    private readonly options: BankOptions,
+    command: CommandOptions,
+  ) {
+    this.#log = new NodeLog(options.logger);
+    this.#service = new NodeService(setup, this.#log, {
+      once: command.once,
+      until: command.until,
+      log: options.writeAheadLog,
+      onError: (error) => this.#report(error),
+      onChange: () => this.#events.emit('change'),
+    });
+    this.#results = new ResultStore(setup, options.schema, () => this.#service.consortium);
+  }
+
+  /**
+   * Checks the configuration and starts the bank, without waiting until it is in service. If that fails, nothing
+   * is left open.
+   * @throws `CONFIG_INVALID`, `SCHEMA_MISMATCH`, `USAGE_INVALID`, `INPUT_UNREADABLE`, `LOG_LOCKED`
+   */
+  static async start(options: BankOptions, command: CommandOptions = {}): Promise<RunningBank> {
+    expectOptions(options);
+    const { config, records, schema, transport, password, writeAheadLog: log } = options;
+    const { setup, problems } = await inspectNode(
+      typeof config === 'string' ? config : { value: config, folder: process.cwd() },
+      { log, transport, password, records: records && { read: records, schema } },
+      command.terminal,
+    );
+    if (!setup) throw bankError({ code: 'CONFIG_INVALID', problems }, problems.map(formatProblem).join('; '));
+    try {
+      expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
+      if (!setup.config.data && (command.once || command.until !== undefined))
+        usageError(`--once and --until request epochs, which need "data" in ${config}`);
+      const bank = new RunningBank(setup, options, command);
+      await bank.#prepare();
+      bank.outcome = bank.#run();
+      bank.closed = bank.outcome.then(() => {});
+      // A program need not await `closed`: `results` and `onError` also tell it of a failure.
+      bank.closed.catch(() => {});
+      return bank;
+    } catch (error) {
+      setup.keyring.erase();
+      new NodeLog(options.logger).write('error', 'failed', errorFields(error));
+      throw error;
+    }
+  }
+
+  /**
+   * Waits until the bank is in service, or waits for something that the program cannot hasten: its disk, or a
+   * remote signer, which answers only once other banks have confirmed it.
+   * @throws the error with which the bank failed
+   */
+  async opened(): Promise<void> {
+    const service = this.#service;
+    if (this.setup.config.keys.signer) return;
+    while (!this.#end && !service.isInService && !service.monitor.status().failure) await this.#change();
+    if (this.#end?.isFailed) throw this.#end.error;
+  }
+
+  results({ after, signal }: NonNullable<Argument<'results'>> = {}): AsyncGenerator<EpochResult, void> {
+    if (after !== undefined) expectEpoch('after', after, -1);
+    return this.#resultsFrom(after === undefined ? null : after + 1, signal);
+  }
+
+  async requestEpoch({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<number> {
+    if (!this.#service.hasRecords) usageError('this bank has no records, so it takes part in no epoch');
+    for (;;) {
+      signal?.throwIfAborted();
+      this.#expectOpen();
+      const answer = this.#service.request();
+      if ('epoch' in answer) return answer.epoch;
+      await this.#change(signal);
+    }
+  }
+
+  async receipt({ epoch, key, absence = false, signal }: Argument<'receipt'>): Promise<ReceiptDocument> {
+    expectEpoch('epoch', epoch, 0);
+    signal?.throwIfAborted();
+    const keyTexts = this.#results.keyTexts(epoch, key);
+    const giveUpAt = performance.now() + MAX_SIGNATURE_WAIT_MS;
+    // The signatures of the root arrive after the seal.
+    while (!this.#end && performance.now() < giveUpAt && !this.#results.isSigned(epoch))
+      await this.#change(signal);
+    const issuer = this.#results.issuer(epoch);
+    try {
+      return issuer.receipt(keyTexts, { absence });
+    } catch (error) {
+      if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
+      this.#expectOpen();
+      const transcript = await this.#unlessAborted(
+        this.#service.transcript((error.detail as ReceiptError).digest!),
+        signal,
+      );
+      return issuer.receipt(keyTexts, { absence, transcript });
+    }
+  }
+
+  status(): BankStatus {
+    const { monitor } = this.#service;
+    const { manifest, epoch, linked, nextAt = null } = monitor.status();
+    const end = this.#end;
+    const liveState = this.#isClosing ? 'closing' : 'open';
+    const endReason = end?.isFailed ? errorFields(end.error).reason : 'it is closed';
+    return {
+      bank: monitor.bank,
+      consortiumId: toHex(manifest.consortiumId),
+      state: end ? (end.isFailed ? 'failed' : 'closed') : liveState,
+      epoch,
+      linked,
+      nextRun: end ? null : nextAt,
+      problems: end ? [endReason] : monitor.notReadyReasons,
+    };
+  }
+
+  get log(): BankHandle['log'] {
+    // The replica changes with each manifest, so every call looks it up.
+    const replica = () => runningReplica(this.#replication());
+    return {
+      submit: async (...args) => replica().submit(...args),
+      outcomeOf: (key) => replica().outcomeOf(key),
+      checkpoint: async () => replica().checkpoint(),
+      exportAudit: (from) => replica().exportAudit(from),
+      get state() {
+        return replica().state;
+      },
+    };
+  }
+
+  get decisions(): BankHandle['decisions'] {
+    return {
+      vote: async (ballot) => castVote(this.#replication(), ballot),
+      get: async (id) => {
+        const access = this.#replication();
+        return decidedEarlier(access, id)?.result ?? access.decisions.get(id);
+      },
+      list: async () => {
+        const { earlierDecisions, decisions } = this.#replication();
+        return [...earlierDecisions.map(({ result }) => result), ...(await decisions.list())];
+      },
+      decided: async (id) => {
+        const access = this.#replication();
+        const earlier = decidedEarlier(access, id);
+        return earlier ? decisionDocument(earlier.manifest, earlier.result) : access.decisions.decided(id);
+      },
+    };
+  }
+
+  async close({ force = false }: { readonly force?: boolean } = {}): Promise<void> {
+    if (!this.#end && !this.#isClosing) this.#service.stop();
+    // The second request to stop ends the wait for the current epoch.
+    if (!this.#end && force) this.#service.stop();
+    this.#isClosing = true;
+    await this.outcome.catch(() => {});
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Creates the state folder, and starts the operator's server. */
+  async #prepare(): Promise<void> {
+    const { config, consortium, suite } = this.setup;
+    const { http, results, directory } = config;
+    const service = this.#service;
+    asOutput(directory, () => mkdirSync(directory, { recursive: true, mode: 0o700 }));
+    // A second copy would otherwise fail at its first port, with a message that hides the cause.
+    await FileLock.expectFree(nodeFileSystem, join(storeFolder(directory, consortium.chain.epoch), 'lock'));
+    if (!http) return;
+    this.#server = await serveOperator({
+      ...parseHostPort(http.listen)!,
+      token: readToken(http.tokenFile),
+      monitor: service.monitor,
+      results,
+      ledger: ledgerOf(config, consortium, suite),
+      transcript: (keyDigest) => service.transcript(keyDigest),
+      requestEpoch: () => service.request(),
+    });
+    this.#log.write('info', 'page served', { url: this.#server.url, tokenFile: http.tokenFile });
+  }
+
+  async #run(): Promise<boolean> {
+    let end: { isFailed: boolean; error?: unknown } = { isFailed: false };
+    try {
+      return await this.#service.run();
+    } catch (error) {
+      end = { isFailed: true, error };
+      this.#log.write('error', 'failed', errorFields(error));
+      this.#report(error);
+      throw error;
+    } finally {
+      this.setup.keyring.erase();
+      await this.#server?.close();
+      this.#end = end;
+      this.#events.emit('change');
+    }
+  }
+
+  /**
+   * Yields the results from epoch `first` on, or from the oldest one. They are read from disk one at a time, so
+   * a slow consumer costs no memory and never delays the bank.
+   */
+  async *#resultsFrom(first: number | null, signal?: AbortSignal): AsyncGenerator<EpochResult, void> {
+    let next = first;
+    for (;;) {
+      signal?.throwIfAborted();
+      const { published } = this.#service;
+      const end = this.#end;
+      // A backlog is left for the next start, so that it does not hold up a program that shuts down.
+      if (end && this.#isClosing && !end.isFailed) return;
+      const result = this.#results.next(next);
+      if (result) {
+        next = result.epoch + 1;
+        yield result;
+      } else if (end?.isFailed) throw end.error;
+      else if (end) return;
+      else while (!this.#end && this.#service.published === published) await this.#change(signal);
+    }
+  }
+
+  /** Waits for the next event of the service. Rejects with the signal's reason. */
+  async #change(signal?: AbortSignal): Promise<void> {
+    await once(this.#events, 'change', signal && { signal }).catch(() => signal!.throwIfAborted());
+  }
+
+  /** Waits for `work`, unless the signal aborts first. */
+  async #unlessAborted<T>(work: Promise<T>, signal?: AbortSignal): Promise<T> {
+    let isSettled = false;
+    const settle = (): void => {
+      isSettled = true;
+      this.#events.emit('change');
+    };
+    work.then(settle, settle);
+    while (!isSettled) {
+      await this.#change(signal);
+      if (!isSettled && this.#end) this.#expectOpen();
+    }
+    return work;
+  }
+
+  #expectOpen(): void {
+    const end = this.#end;
+    if (end?.isFailed) throw bankError({ code: 'BANK_CLOSED' }, 'the bank has failed', { cause: end.error });
+    if (end || this.#isClosing) throw bankError({ code: 'BANK_CLOSED' }, 'the bank is closed');
+  }
+
+  #replication(): ReplicationAccess {
+    this.#expectOpen();
+    const { replication } = this.#service.monitor.status();
+    if (!replication) usageError('this bank has no "replication" in its configuration');
+    if (replication === 'unavailable')
+      throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');
+    return replication;
+  }
+
+  /** Passes an error to the program. An exception of its handler must not stop the bank. */
+  #report(error: unknown): void {
+    const handle = async () => this.options.onError?.(error as Error);
+    handle().catch(() => this.#log.throttled('warn', 'onError threw'));
+  }
+}

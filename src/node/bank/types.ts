@@ -1,0 +1,206 @@
+/** The public types of `openBank`. */
+
+import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { FieldValue, RowInput, TypesOf } from '../../data/schema/row.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
+import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import type { DecisionHost } from '../replication/decision-host.js';
+import type { ReplicaHost } from '../replication/replica-host.js';
+import type { Logger } from '../service/logger.js';
+import type { RecordsRequest } from '../service/record-reader.js';
+import type { TransportFactory } from '../transport/types.js';
+import type { BankConfig } from './bank-config.js';
+
+/** Rows, or a dataset that was built from them. */
+type Records<S extends Schema, R> = Iterable<R> | AsyncIterable<R> | Dataset<S>;
+
+/**
+ * The options of {@link openBank}. `S` is the schema, and `R` the type of the rows that `records` returns.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface BankOptions<S extends Schema = Schema, R = RowInput<S>> {
+  /**
+   * The path of `node.json`, or its contents as an object. `peers` and `data` are read from it again before the
+   * manifest changes, so the address of a new bank can be added while the bank runs.
+   */
+  readonly config: string | BankConfig;
+  /** The schema that the program expects. It types rows and results, and must equal the manifest's. */
+  readonly schema?: S | undefined;
+  /**
+   * Returns all of the bank's records as they are now. It takes the place of `data` in the configuration.
+   *
+   * It is called for each run of an epoch, so possibly several times for one epoch. Under the `private` profile
+   * it is also called ahead of the first epoch. While it fails or has not returned, the bank goes on serving the
+   * others, who wait `epochs.gatherMs` and then seal without it. A failure goes to `onError`, and the function is
+   * called again after one second, or after ten times as long as the failed call took.
+   *
+   * Rows are checked like those of `Dataset.fromObjects`. Return a `Dataset` to use that function's options.
+   */
+  readonly records?: ((request: RecordsRequest) => Records<S, R> | PromiseLike<Records<S, R>>) | undefined;
+  /** The way to the other banks. It takes the place of `transport`, `listen` and `peers` in the configuration. */
+  readonly transport?: TransportFactory | undefined;
+  /** The keystore's password. The default is `keys.passwordFile`, or else the variable `CONCORDAT_PASSWORD`. */
+  readonly password?: string | undefined;
+  /** Receives the bank's log, which never contains records or keys. Without it nothing is logged. */
+  readonly logger?: Logger | undefined;
+  /**
+   * Receives each error that arises in the background: a failure of `records`, a disk or a signer that the bank
+   * waits for, and the error with which the bank fails. Its message may quote a record.
+   */
+  readonly onError?: ((error: Error) => void) | undefined;
+  /**
+   * Starts without a write-ahead log, like `--log`: `new` if the bank has never signed, `lost` if it may have.
+   * Give it for one start only. It is not needed after `concordat node init`.
+   */
+  readonly writeAheadLog?: 'new' | 'lost' | undefined;
+}
+
+/** The members that the result of every epoch has. */
+interface SealedEpoch {
+  /** The number of the epoch. Pass it as `after` to resume with the next one. */
+  readonly epoch: number;
+  /** The contents of `seal.json`, for `verifySeal`. */
+  readonly seal: SealDocument;
+  /** The manifest under which the epoch was sealed, for `verifySeal` and `verifyReceipt`. */
+  readonly manifest: ManifestDocument;
+}
+
+/** An epoch whose sealed rows this bank has. */
+interface CompleteEpoch<S extends Schema> extends SealedEpoch, ReconciledTable<S> {
+  /** The bank has the rows, and they were checked against the seal's root when they were read. */
+  readonly state: 'complete';
+  /**
+   * Whether `breaks` and `explanations` were stored without sensitive values, as they are unless the configuration
+   * has `unmaskedBreaks`. Breaks then lack each value and record that contains one, a sensitive key is null, and
+   * explanations that would show either are left out. Rows are never redacted.
+   */
+  readonly isRedacted: boolean;
+}
+
+/** An epoch of which this bank has only the seal. */
+interface EpochWithoutRows extends SealedEpoch {
+  /**
+   * `seal-only` if the bank was down, late or without records. `differs` if it computed another result than the
+   * sealed one, which indicates a fault.
+   */
+  readonly state: 'seal-only' | 'differs';
+  /** Null, and not an empty list, so that missing rows are not taken for an empty table. */
+  readonly rows: null;
+  /** Null. */
+  readonly partialRows: null;
+  /** Null. */
+  readonly breaks: null;
+  /** Null. */
+  readonly explanations: null;
+}
+
+/**
+ * A sealed epoch as one bank has it. If `state` is `complete`, it is a `ReconciledTable` with its seal. Otherwise
+ * the bank has only the seal, and `rows` and `breaks` are null. `JSON.stringify` accepts it.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export type EpochResult<S extends Schema = Schema> = CompleteEpoch<S> | EpochWithoutRows;
+
+/**
+ * A snapshot of a bank's state, as plain data.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface BankStatus {
+  /** The bank's name. */
+  readonly bank: string;
+  /** The id of the manifest in force, in hex. */
+  readonly consortiumId: string;
+  /** The stage of the bank's life. A bank also closes by itself when a reconfiguration removes it. */
+  readonly state: 'open' | 'closing' | 'closed' | 'failed';
+  /** The first epoch that the bank does not know to be sealed. */
+  readonly epoch: number;
+  /** The names of the other banks whose link is up. */
+  readonly linked: readonly string[];
+  /** The next time at which the schedule requests an epoch, or null if there is none. */
+  readonly nextRun: Date | null;
+  /** The reasons, in words, why the bank could not take part in an epoch now. It is empty if the bank is ready. */
+  readonly problems: readonly string[];
+}
+
+/** The key fields of a row, in any form that the library accepts. */
+type KeyInput<S extends Schema> = {
+  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S> ? RowInput<S>[Name] : FieldValue | number;
+};
+
+/**
+ * A running bank, as {@link openBank} returns it. Wherever a method takes a `signal`, aborting it ends only that
+ * call, with the signal's reason.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
+  /**
+   * Yields the sealed epochs in order and without gaps, and waits for further ones. It begins after the epoch
+   * `after`, or else with the oldest one that the bank has.
+   *
+   * Results are read from the results folder one at a time. They therefore survive a restart, any number of
+   * consumers can iterate, and a slow one holds one epoch in memory. The bank does not remember what was
+   * consumed: store `result.epoch` together with its effects, and pass it as `after` at the next start.
+   *
+   * The iteration ends when the bank has closed. If the bank fails, it yields the remaining results and then
+   * throws the bank's error.
+   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a result was altered
+   */
+  results(options?: {
+    readonly after?: number | undefined;
+    readonly signal?: AbortSignal | undefined;
+  }): AsyncGenerator<EpochResult<S>, void>;
+  /**
+   * Requests the next epoch, and returns its number without waiting for it. The epoch begins once f + 1 banks
+   * have requested it. While an epoch runs, the request is for that one. A request does not survive a restart.
+   * @throws {@link BankError} `BANK_CLOSED`; `USAGE_INVALID` if the bank has no records
+   */
+  requestEpoch(options?: { readonly signal?: AbortSignal | undefined }): Promise<number>;
+  /**
+   * Returns a proof of what a sealed epoch says about one key, for `verifyReceipt`. It shows that key's row and no
+   * other. It needs the signatures of f + 1 banks, which arrive after the seal, and waits up to two minutes for them.
+   *
+   * A key that is not in the result gets a receipt only with `absence`, because under the `shared` profile the
+   * reader could test guesses of up to four neighbouring keys. Under the `private` profile, a key without a row
+   * costs one OPRF evaluation from a quorum.
+   * @throws {@link BankError} `RESULT_UNAVAILABLE` or `RESULT_PRUNED`; `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`,
+   * `VALUE_INVALID`
+   */
+  receipt(options: {
+    readonly epoch: number;
+    readonly key: KeyInput<S>;
+    readonly absence?: boolean | undefined;
+    readonly signal?: AbortSignal | undefined;
+  }): Promise<ReceiptDocument>;
+  /** Returns the bank's current state. */
+  status(): BankStatus;
+  /**
+   * The replicated log, if the configuration has `replication.machine`. Its members throw `BANK_UNAVAILABLE`
+   * while the bank is out of service, and `BANK_CLOSED` once it is closing.
+   * @experimental
+   */
+  readonly log: Pick<ReplicaHost, 'submit' | 'outcomeOf' | 'state' | 'checkpoint' | 'exportAudit'>;
+  /**
+   * The decisions, if the configuration has `replication`. They include those certified under earlier manifests.
+   * The methods throw like those of `log`.
+   * @experimental
+   */
+  readonly decisions: Pick<DecisionHost, 'vote' | 'get' | 'list' | 'decided'>;
+  /** Resolves when the bank has closed, and rejects with its error if it has failed. */
+  readonly closed: Promise<void>;
+  /**
+   * Closes the bank and erases its keys from memory. Afterwards nothing of it keeps the process alive. If other
+   * banks rely on this one in a running epoch, it first waits for up to `stopMs`, unless `force` is given. It can
+   * be called repeatedly, and never rejects. `await using` calls it.
+   */
+  close(options?: { readonly force?: boolean }): Promise<void>;
+}

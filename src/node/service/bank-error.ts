@@ -1,0 +1,37 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { ConfigProblem } from './config.js';
+
+/**
+ * The failures that are particular to a bank that {@link openBank} has opened. Each is the `detail` of a
+ * `ConcordatError`.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export type BankError =
+  /** The configuration, or a file that it names, is invalid. `problems` lists every mistake. */
+  | { readonly code: 'CONFIG_INVALID'; readonly problems: readonly ConfigProblem[] }
+  /** The program's schema is not the one that the manifest has in this epoch. */
+  | { readonly code: 'SCHEMA_MISMATCH'; readonly epoch: number }
+  /** The `records` function threw, or returned invalid rows. The error's `cause` has the details. */
+  | { readonly code: 'RECORDS_FAILED'; readonly epoch: number }
+  /** The banks sealed the epoch, or chose a later run, before this bank had read its records. */
+  | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
+  /**
+   * The bank no longer has this epoch, or never received it because the other banks had pruned it. `next` is
+   * the first later epoch that it has.
+   */
+  | { readonly code: 'RESULT_PRUNED'; readonly epoch: number; readonly next: number }
+  /** The bank has no rows of this epoch: it is not sealed yet, or the bank has only its seal. */
+  | { readonly code: 'RESULT_UNAVAILABLE'; readonly epoch: number }
+  /** The bank is between two manifests, or waits for its disk or its signer. The call may be repeated. */
+  | { readonly code: 'BANK_UNAVAILABLE' }
+  /** The bank is closing, or has stopped. If it failed, the error's `cause` says why. */
+  | { readonly code: 'BANK_CLOSED' };
+
+/** Creates a {@link BankError}. */
+export const bankError = (
+  detail: BankError,
+  message: string,
+  options?: ErrorOptions,
+): ConcordatError<BankError> => new ConcordatError(detail, message, options);
