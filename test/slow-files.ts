@@ -21,6 +21,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/service/service.test.ts',
   'test/model/barrier.test.ts',
   'test/node/service/oprf.test.ts',
+  'test/node/bank/open-bank.test.ts',
+  'test/node/bank/mixed-hosts.test.ts',
   'test/node/service/replication.test.ts',
   'test/node/service/stale-records.test.ts',
   'test/node/service/one-ledger.test.ts',

@@ -1,0 +1,18 @@
+// A service that embeds a bank, prints each sealed epoch, and verifies a receipt as an auditor would.
+// docs/guides/embedding.md sets it up. Run it with: node examples/embedded/bank.mjs north/node.json
+import { openBank } from 'concordat/node';
+import { verifyReceipt } from 'concordat/verify';
+
+const accounts = [
+  { id: 1, balance: '12.50' },
+  { id: 2, balance: '7.00' },
+];
+const bank = await openBank({ config: process.argv[2], records: () => accounts, onError: console.error });
+process.once('SIGINT', () => bank.close());
+
+for await (const { epoch, manifest, rows, breaks } of bank.results()) {
+  if (rows === null) continue; // This bank missed the epoch, and has only its seal.
+  const receipt = await bank.receipt({ epoch, key: { id: 1 } });
+  const { claim } = await verifyReceipt(manifest, receipt);
+  console.log(JSON.stringify({ epoch, rows, breaks, claim }));
+}
