@@ -27,4 +27,3 @@ export function openLogger({ logLevel: level = 'info', bank }: Partial<NodeConfi
     stream,
   );
 }
-

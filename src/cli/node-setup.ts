@@ -115,7 +115,10 @@ export function defineSetupCommands(node: Command): void {
       node
         .command(name)
         .requiredOption('--bank <name>', 'this bank’s name')
-        .option('--data <source>', 'the file or database from which the node reads records (not with openBank)')
+        .option(
+          '--data <source>',
+          'the file or database from which the node reads records (not with openBank)',
+        )
         .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
         .option('--listen <host:port>', 'where to listen (default: the agreed address)')
         .option('--http <host:port>', 'serve the operator page, the API and metrics here')
@@ -255,8 +258,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
     const { inForce, roles, peers, transport, epochs, services } = invitation;
     const isInvited = transport === 'custom' || Object.hasOwn(peers, bank);
-    if (!isInvited || inForce.manifest.indexOf(bank) >= 0)
-      inputError(file, `it does not invite ${bank}`);
+    if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
     if (services.includes('log') !== Boolean(machine))
       usageError(

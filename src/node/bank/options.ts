@@ -1,6 +1,6 @@
 import * as v from 'valibot';
-import { formatJsonPath } from '../../system/json-position.js';
 import { usageError } from '../../system/errors.js';
+import { formatJsonPath } from '../../system/json-position.js';
 import { strictSection } from '../service/config.js';
 import type { BankOptions } from './types.js';
 
@@ -27,7 +27,10 @@ const optionsSchema = strictSection({
   records: v.optional(v.function('must be a function, which is called for each run')),
   transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
   password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
-  logger: withMethods(['debug', 'info', 'warn', 'error'], 'must have the methods debug, info, warn and error'),
+  logger: withMethods(
+    ['debug', 'info', 'warn', 'error'],
+    'must have the methods debug, info, warn and error',
+  ),
   onError: v.optional(v.function('must be a function')),
   writeAheadLog: v.optional(v.picklist(['new', 'lost'], 'must be new or lost')),
 } satisfies Record<keyof BankOptions, unknown>);

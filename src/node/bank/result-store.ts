@@ -138,7 +138,9 @@ export class ResultStore {
     if (sealed?.state === 'complete') return sealed;
     throw bankError(
       { code: 'RESULT_UNAVAILABLE', epoch },
-      sealed ? `this bank has the seal of epoch ${epoch}, but not its rows` : `epoch ${epoch} is not sealed yet`,
+      sealed
+        ? `this bank has the seal of epoch ${epoch}, but not its rows`
+        : `epoch ${epoch} is not sealed yet`,
     );
   }
 

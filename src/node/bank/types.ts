@@ -2,7 +2,7 @@
 
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { FieldValue, RowInput, TypesOf } from '../../data/schema/row.js';
+import type { FieldValue, OnlyFields, RowInput, TypesOf } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
@@ -14,7 +14,7 @@ import type { TransportFactory } from '../transport/types.js';
 import type { BankConfig } from './bank-config.js';
 
 /** Rows, or a dataset that was built from them. */
-type Records<S extends Schema, R> = Iterable<R> | AsyncIterable<R> | Dataset<S>;
+type Records<S extends Schema, R> = ((Iterable<R> | AsyncIterable<R>) & OnlyFields<R, S>) | Dataset<S>;
 
 /**
  * The options of {@link openBank}. `S` is the schema, and `R` the type of the rows that `records` returns.
@@ -132,7 +132,9 @@ export interface BankStatus {
 
 /** The key fields of a row, in any form that the library accepts. */
 type KeyInput<S extends Schema> = {
-  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S> ? RowInput<S>[Name] : FieldValue | number;
+  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
+    ? RowInput<S>[Name]
+    : FieldValue | number;
 };
 
 /**

@@ -156,7 +156,7 @@ export class OprfStatusTracker {
    * Requests OPRF outputs ahead of an epoch, as the setting `epochs.oprfPrefetch` directs. An unreadable
    * export is ignored, because it need not exist yet. Calls during a read do nothing.
    */
-  async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot>): Promise<void> {
+  async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot | null>): Promise<void> {
     const start = performance.now();
     if (start < this.#readAt) return;
     const { oprfPrefetch = 'first' } = this.dependencies.config.epochs;

@@ -369,8 +369,10 @@ async function listDecisions({ access: { manifest, decisions, earlierDecisions }
 }
 
 /** Returns the decision with this id that was certified under an earlier manifest, if there is one. */
-export const decidedEarlier = ({ earlierDecisions }: ReplicationAccess, id: string): NodeDecision | undefined =>
-  earlierDecisions.find(({ result }) => result.terms.id === id);
+export const decidedEarlier = (
+  { earlierDecisions }: ReplicationAccess,
+  id: string,
+): NodeDecision | undefined => earlierDecisions.find(({ result }) => result.terms.id === id);
 
 /** Casts the bank's vote, unless an earlier manifest has decided a question with that id. */
 export async function castVote(access: ReplicationAccess, ballot: Ballot): Promise<HostedDecision> {

@@ -157,7 +157,9 @@ export interface ConfigProblem {
 
 /** Formats a problem as `file:line:column: member: reason`. */
 export const formatProblem = ({ file, line, column, member, reason }: ConfigProblem): string =>
-  printable(`${formatPosition(file, line, column)}: ${member || (line === null ? 'the object' : 'the file')}: ${reason}`);
+  printable(
+    `${formatPosition(file, line, column)}: ${member || (line === null ? 'the object' : 'the file')}: ${reason}`,
+  );
 
 /** The former names of members, with their current names. */
 const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
@@ -182,10 +184,7 @@ export class CheckedFile<T extends v.ObjectEntries> {
   readonly #text: string | null;
 
   /** @throws `INPUT_UNREADABLE` if the file is not JSON */
-  constructor(
-    source: ConfigSource,
-    schema: v.ObjectSchema<T, undefined>,
-  ) {
+  constructor(source: ConfigSource, schema: v.ObjectSchema<T, undefined>) {
     const isFile = typeof source === 'string';
     const { json, text } = isFile ? readJsonText(source) : { json: source.value, text: null };
     this.file = isFile ? source : 'config';

@@ -34,7 +34,8 @@ export function* differencesJsonl(schema: Schema, outcome: Outcome, isUnmasked: 
   // Only the rows that a difference refers to are converted, because the table may have millions.
   const digests = [...outcome.breaks.map(({ entry }) => entry), ...outcome.explanations];
   const referred = new Set(digests.map((each) => each && toHex(each.keyDigest)));
-  const rows = referred.size === 0 ? [] : outcome.rows.filter(({ keyDigest }) => referred.has(toHex(keyDigest)));
+  const rows =
+    referred.size === 0 ? [] : outcome.rows.filter(({ keyDigest }) => referred.has(toHex(keyDigest)));
   const table = reconciledTable(schema, { ...outcome, rows });
   const isRedacted = hasSensitive(schema) && !isUnmasked;
   const { breaks, explanations } = isRedacted ? redact(schema, table) : table;
@@ -71,7 +72,10 @@ function redact(schema: Schema, { breaks, explanations }: Differences): Differen
  * Reads the file. The seal does not cover it, so only its form is checked.
  * @throws `INPUT_UNREADABLE`
  */
-export function readDifferences(schema: Schema, file: string): Differences & { readonly isRedacted: boolean } {
+export function readDifferences(
+  schema: Schema,
+  file: string,
+): Differences & { readonly isRedacted: boolean } {
   const bytes = readInput(file);
   try {
     const [header, ...lines] = parseLines(bytes);

@@ -86,7 +86,9 @@ export async function inspectNode(
   checkRecords(checked, consortium, options);
   if (consortium) await checked.check('manifest', () => checkedScheme(consortium.manifest.banks));
   const keyring =
-    bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal, options.password) : null;
+    bank && keys && successors
+      ? new Keyring({ bank, keys, successors }, suite, terminal, options.password)
+      : null;
   await checkKeys(checked, consortium, keyring, options);
   let proving: NodeSetup['proving'] = {};
   if (consortium && keys?.keystore) {
@@ -101,7 +103,9 @@ export async function inspectNode(
   }
   const machine = await checkReplication(checked, options);
   if (consortium && options.thorough) await checkRuntimeInputs(checked, consortium, keyring, suite);
-  const problems = checked.problems.sort((a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0));
+  const problems = checked.problems.sort(
+    (a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0),
+  );
   if (problems.length === 0)
     return {
       problems,

@@ -31,7 +31,7 @@ export interface RecordsRequest {
 }
 
 /** Rows, or a dataset that was built from them. */
-export type Records<R> = Iterable<R> | AsyncIterable<R> | Dataset;
+type Records<R> = Iterable<R> | AsyncIterable<R> | Dataset;
 
 /** A program's function that returns a bank's records, with the schema that the program expects, if it gave one. */
 export interface RecordsFunction {
@@ -130,7 +130,9 @@ export class RecordReader {
       return { dataset, notices: [], skipped: 0, isCurrent: () => true, expiresAt: null };
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause);
-      throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for epoch ${epoch}: ${reason}`, { cause });
+      throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for epoch ${epoch}: ${reason}`, {
+        cause,
+      });
     }
   }
 

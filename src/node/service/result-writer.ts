@@ -135,7 +135,10 @@ export class ResultWriter {
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
         if (state === 'complete')
-          files.set(DIFFERENCES_FILE, differencesJsonl(manifest.schema, sealed.outcome!, this.config.unmaskedBreaks));
+          files.set(
+            DIFFERENCES_FILE,
+            differencesJsonl(manifest.schema, sealed.outcome!, this.config.unmaskedBreaks),
+          );
         for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
         const run = runFields(runOf(sealed.seal.header));
         files.set(

@@ -264,11 +264,7 @@ export class NodeService {
     );
     await session.tick(
       connected,
-      this.hasRecords &&
-        this.#stopAt === null &&
-        isWritten &&
-        isSuccessorChecked &&
-        epoch === session.epoch,
+      this.hasRecords && this.#stopAt === null && isWritten && isSuccessorChecked && epoch === session.epoch,
     );
     for (const collector of connected.collectors) await collector.tick(session.epoch);
     const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));

@@ -241,9 +241,9 @@ export class Session {
       if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
     const isIdle = facts.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
     if (connected.oprf && isIdle)
-      this.oprf!.prefetch(connected.oprf, epoch, () => this.reader.readAhead(epoch, barrier.status.wish)).catch(
-        this.dependencies.fail,
-      );
+      this.oprf!.prefetch(connected.oprf, epoch, () =>
+        this.reader.readAhead(epoch, barrier.status.wish),
+      ).catch(this.dependencies.fail);
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {

@@ -7,11 +7,11 @@ import type { Monitor } from '../operator/monitor.js';
 import type { ReplicationAccess } from '../operator/replication-api.js';
 import type { Membership, PeerTransport, TransportFactory } from '../transport/types.js';
 import type { ConfigSource, NodeConfig } from './config.js';
-import type { RecordsFunction } from './record-reader.js';
 import type { Keyring } from './keyring.js';
 import type { LogReconfiguration } from './log-reconfiguration.js';
 import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
+import type { RecordsFunction } from './record-reader.js';
 import type { ResultWriter } from './result-writer.js';
 import type { SealSignatureCollector } from './signature-collector.js';
 

@@ -140,7 +140,10 @@ describe('an embedded bank', () => {
     const [first] = await world.seal(0);
 
     const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
-    useSchema(defineSchema({ name: 'x', version: 2, absence: 'abstain', key: ['k'], fields }), 'successors/1.manifest.json');
+    useSchema(
+      defineSchema({ name: 'x', version: 2, absence: 'abstain', key: ['k'], fields }),
+      'successors/1.manifest.json',
+    );
     await world.said(BANKS, 'manifest changed');
     await until(() => world.bank('d').status().problems.length === 0);
     await world.bank('d').requestEpoch();
@@ -187,7 +190,9 @@ describe('a records function', () => {
     await world.open('abc');
     await world.open('d', { records: () => answers.shift()?.() ?? ROWS });
     const sealing = world.seal(0);
-    await until(() => world.bank('d').status().problems.includes('its records cannot be read (RECORDS_FAILED)'));
+    await until(() =>
+      world.bank('d').status().problems.includes('its records cannot be read (RECORDS_FAILED)'),
+    );
     expect((await sealing)[0]!.seal.inputs).toEqual(BANKS);
     expect(world.errors.map(({ error }) => error)).toMatchObject([
       { code: 'RECORDS_FAILED', cause },
@@ -201,7 +206,9 @@ describe('a records function', () => {
     await world.configure({ epochs: { gatherMs: 3000 } });
     const signals: AbortSignal[] = [];
     await world.open('abc');
-    await world.open('d', { records: ({ epoch, signal }) => (signals.push(signal), epoch === 1 ? ROWS : never()) });
+    await world.open('d', {
+      records: ({ epoch, signal }) => (signals.push(signal), epoch === 1 ? ROWS : never()),
+    });
     const missed = (await world.seal(0))[3]!;
     expect(missed).toMatchObject({ state: 'seal-only', rows: null, breaks: null });
     expect((await verifySeal(missed.manifest, missed.seal)).inputs).toEqual([...'abc']);
@@ -295,11 +302,16 @@ describe('the results', () => {
       result!.breaks!.find(({ field }) => field === name)!;
     expect(about(unmasked, 'pin').agreed).toBe(424242n);
     expect(about(dissenter, 'at').agreed).toEqual(row.at);
-    expect(about(dissenter, 'at').sides).toContainEqual({ banks: ['d'], holds: 'other', value: new Date(2000) });
+    expect(about(dissenter, 'at').sides).toContainEqual({
+      banks: ['d'],
+      holds: 'other',
+      value: new Date(2000),
+    });
     expect(about(dissenter, 'pin').dissenters).toEqual(['d']);
     expect(JSON.stringify([dissenter!.breaks, dissenter!.explanations])).not.toMatch(/424242|737373/);
     for (const name of readdirSync(world.at('d/results/000000')))
-      if (name !== 'reconciled.csv') expect(world.text(`d/results/000000/${name}`)).not.toMatch(/\b(424242|737373)\b/);
+      if (name !== 'reconciled.csv')
+        expect(world.text(`d/results/000000/${name}`)).not.toMatch(/\b(424242|737373)\b/);
   });
 
   it('throw the error with which the bank fails, after the results that it has', async () => {

@@ -57,7 +57,9 @@ describe('openBank refuses', () => {
   });
 
   it('a wrong or missing password, without prompting', async () => {
-    await expect(world.open('a', { password: 'not the password' })).rejects.toThrow(/keys.keystore: .*password/);
+    await expect(world.open('a', { password: 'not the password' })).rejects.toThrow(
+      /keys.keystore: .*password/,
+    );
     vi.stubEnv('CONCORDAT_PASSWORD', '');
     world.alter('a/node.json', { keys: { keystore: 'keystore.json' } });
     await expect(world.open('a')).rejects.toThrow(/no password: give the option password/);
@@ -81,7 +83,9 @@ it('the embedded example has at most 25 lines and two entry points', () => {
 describe('the types', () => {
   it('of the configuration are those that are validated', () => {
     type Input = v.InferInput<typeof configSchema>;
-    type Members<T> = { [K in keyof T]-?: NonNullable<T[K]> extends string | number | boolean ? 0 : keyof NonNullable<T[K]> };
+    type Members<T> = {
+      [K in keyof T]-?: NonNullable<T[K]> extends string | number | boolean ? 0 : keyof NonNullable<T[K]>;
+    };
     expectTypeOf<BankConfig>().toExtend<Input>();
     expectTypeOf<Members<Omit<BankConfig, 'peers'>>>().toEqualTypeOf<Members<Omit<Input, 'peers'>>>();
   });
@@ -91,7 +95,12 @@ describe('the types', () => {
       k: number;
       v: string;
     }
-    const use = async (config: string, items: Item[], cursor: AsyncIterable<Item>, more: (Item & { w: 1 })[]) => {
+    const use = async (
+      config: string,
+      items: Item[],
+      cursor: AsyncIterable<Item>,
+      more: (Item & { w: 1 })[],
+    ) => {
       const bank = await openBank({ config, schema, records: async () => items });
       await openBank({ config, schema, records: ({ signal }) => (signal.aborted ? [] : cursor) });
       await openBank({ config, schema, records: () => Dataset.fromObjects(schema, items) });

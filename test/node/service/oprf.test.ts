@@ -1,5 +1,5 @@
-import { setImmediate } from 'node:timers/promises';
 import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';

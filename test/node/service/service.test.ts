@@ -11,13 +11,13 @@ import {
 } from 'node:fs';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import * as logger from '../../../src/cli/node-logger.js';
 import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { configSchema, formatProblem } from '../../../src/node/service/config.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
-import * as logger from '../../../src/cli/node-logger.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import {
   genesisConfiguration,
