@@ -54,8 +54,8 @@ const never = () => new Promise<never>(() => {});
 describe('an embedded bank', () => {
   it('takes records in every form, and returns rows, breaks, a seal and receipts that verify', async () => {
     await world.configure();
-    const requests: RecordsRequest[] = [];
-    await world.open('a', { schema, records: async (request) => (requests.push(request), ROWS) });
+    const records = vi.fn(async (_: RecordsRequest) => ROWS);
+    await world.open('a', { schema, records });
     await world.open('b', { records: () => Dataset.fromObjects(schema, ROWS) });
     await world.open('c', {
       async *records() {
@@ -67,10 +67,10 @@ describe('an embedded bank', () => {
     const [result] = await world.seal(0);
 
     expect(result).toMatchObject({ epoch: 0, state: 'complete', rows: ROWS, partialRows: [] });
-    expect(result!.breaks).toMatchObject([{ key: { k: 1n }, field: 'v', agreed: 'one', dissenters: ['d'] }]);
+    expect(result!.breaks).toMatchObject([{ key: { k: 1n }, agreed: ROWS[0], dissenters: ['d'] }]);
     expect(JSON.parse(JSON.stringify(result)).rows).toEqual([{ k: '1', v: 'one' }]);
     expect((await verifySeal(result!.manifest, result!.seal)).inputs).toEqual(BANKS);
-    const { epoch, run } = requests.at(-1)!;
+    const { epoch, run } = records.mock.lastCall![0];
     expect([epoch, run.getTime() % 60_000, run.getTime() >= minute]).toEqual([0, 0, true]);
     expect(statSync(world.at('a/results/000000')).mode & 0o007).toBe(0);
 
@@ -207,7 +207,10 @@ describe('a records function', () => {
     const signals: AbortSignal[] = [];
     await world.open('abc');
     await world.open('d', {
-      records: ({ epoch, signal }) => (signals.push(signal), epoch === 1 ? ROWS : never()),
+      records({ epoch, signal }) {
+        signals.push(signal);
+        return epoch === 1 ? ROWS : never();
+      },
     });
     const missed = (await world.seal(0))[3]!;
     expect(missed).toMatchObject({ state: 'seal-only', rows: null, breaks: null });
@@ -229,15 +232,19 @@ describe('a records function', () => {
     await world.configure({ epochs: { cron: '* * * * * *', gatherMs: 120_000 } });
     const runs: number[] = [];
     let isSlow = true;
+    let waiting = 0;
     const records = async ({ run, signal }: RecordsRequest) => {
       if (!isSlow) return [{ k: 1, v: run.toJSON() }];
+      waiting++;
       await once(signal, 'abort');
+      waiting--;
       runs.push(run.getTime());
       return [{ k: 1, v: 'stale' }];
     };
     await world.open('ab', { records });
     await until(() => new Set(runs).size >= 2);
     isSlow = false;
+    await until(() => waiting === 0);
     await world.open('cd', { records });
     const { rows, breaks } = await world.result('a', 0);
     expect(rows).toEqual([{ k: 1n, v: world.json('a/results/000000/epoch.json').scheduled }]);
@@ -290,25 +297,24 @@ describe('the results', () => {
       pin: { type: 'integer', sensitive: true },
     } as const;
     useSchema(defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields }));
-    world.alter('b/node.json', { unmaskedBreaks: true });
+    world.alter('c/node.json', { unmaskedBreaks: true });
     const row = { k: 1n, at: new Date(1000), pin: 424242n };
-    await world.open('abc', { records: () => [row] });
-    await world.open('d', { records: () => [{ k: 1, at: new Date(2000), pin: 737373 }] });
-    const [masked, unmasked, , dissenter] = await world.seal(0);
+    await world.open('ab', { records: () => [row] });
+    // No record has a majority, so the key is disputed and every bank sees every version.
+    await world.open('c', { records: () => [{ ...row, pin: 737373 }] });
+    await world.open('d', { records: () => [{ ...row, at: new Date(2000) }] });
+    const [, , unmasked, masked] = await world.seal(0);
 
     expect(masked).toMatchObject({ isRedacted: true, rows: [row] });
     expect(unmasked).toMatchObject({ isRedacted: false, rows: [row] });
     const about = (result: EpochResult | undefined, name: string) =>
       result!.breaks!.find(({ field }) => field === name)!;
     expect(about(unmasked, 'pin').agreed).toBe(424242n);
-    expect(about(dissenter, 'at').agreed).toEqual(row.at);
-    expect(about(dissenter, 'at').sides).toContainEqual({
-      banks: ['d'],
-      holds: 'other',
-      value: new Date(2000),
-    });
-    expect(about(dissenter, 'pin').dissenters).toEqual(['d']);
-    expect(JSON.stringify([dissenter!.breaks, dissenter!.explanations])).not.toMatch(/424242|737373/);
+    expect(about(unmasked, 'pin').sides).toContainEqual({ banks: ['c'], holds: 'other', value: 737373n });
+    expect(about(masked, 'pin').sides).toContainEqual({ banks: ['c'], holds: 'other' });
+    expect(about(masked, 'at').agreed).toEqual(row.at);
+    expect(about(masked, 'at').sides).toContainEqual({ banks: ['d'], holds: 'other', value: new Date(2000) });
+    expect(masked!.explanations).toMatchObject([{ key: { k: 1n }, field: 'at', value: row.at }]);
     for (const name of readdirSync(world.at('d/results/000000')))
       if (name !== 'reconciled.csv')
         expect(world.text(`d/results/000000/${name}`)).not.toMatch(/\b(424242|737373)\b/);
