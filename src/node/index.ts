@@ -9,8 +9,6 @@ export type { SealedOutput } from '../protocol/wire/effects.js';
 export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
 export type { BankHandle, BankOptions, BankStatus, EpochResult } from './bank/types.js';
-export type { BankError } from './service/bank-error.js';
-export type { RecordsRequest } from './service/record-reader.js';
 export { StorageFault } from './datasets/page-file.js';
 export {
   type DatasetStorageError,
@@ -64,6 +62,8 @@ export {
   type ReplicaEvent,
   type ReplicaHandle,
 } from './replication/open-replica.js';
+export type { BankError } from './service/bank-error.js';
+export type { RecordsRequest } from './service/record-reader.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';

@@ -6,8 +6,8 @@ import type { FieldValue, OnlyFields, RowInput, TypesOf } from '../../data/schem
 import type { Schema } from '../../data/schema/schema.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import type { DecisionHost } from '../replication/decision-host.js';
-import type { ReplicaHost } from '../replication/replica-host.js';
+import type { DecisionsHandle } from '../replication/open-decisions.js';
+import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';
 import type { RecordsRequest } from '../service/record-reader.js';
 import type { TransportFactory } from '../transport/types.js';
@@ -190,13 +190,13 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * while the bank is out of service, and `BANK_CLOSED` once it is closing.
    * @experimental
    */
-  readonly log: Pick<ReplicaHost, 'submit' | 'outcomeOf' | 'state' | 'checkpoint' | 'exportAudit'>;
+  readonly log: Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'state' | 'checkpoint' | 'exportAudit'>;
   /**
    * The decisions, if the configuration has `replication`. They include those certified under earlier manifests.
    * The methods throw like those of `log`.
    * @experimental
    */
-  readonly decisions: Pick<DecisionHost, 'vote' | 'get' | 'list' | 'decided'>;
+  readonly decisions: Omit<DecisionsHandle, 'close'>;
   /** Resolves when the bank has closed, and rejects with its error if it has failed. */
   readonly closed: Promise<void>;
   /**
