@@ -11,7 +11,15 @@
  * @module concordat/verify
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
+export type { VerifiedCosignatures } from './protocol/seal/cosignatures.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
-export { type VerifiedReceipt, verifyReceipt } from './protocol/seal/receipts/check-receipt.js';
+export type { VerifiedReceipt } from './protocol/seal/receipts/check-receipt.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
-export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
+export type { VerifyOptions } from './protocol/seal/verifier.js';
+export {
+  sealOverSeals,
+  verifyCosignedSeal,
+  verifyPartitions,
+  verifyReceipt,
+} from './protocol/seal/verify-documents.js';
+export { verifySeal } from './protocol/seal/verify-seal.js';

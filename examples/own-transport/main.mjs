@@ -86,7 +86,7 @@ async function finish() {
   const roots = new Set();
   for (const { bank, seal } of sealed.sort((a, b) => (a.bank < b.bank ? -1 : 1))) {
     const { resultRoot, signers } = await verifySeal(document, seal);
-    roots.add(Buffer.from(resultRoot).toString('hex'));
+    roots.add(resultRoot);
     console.log(`${bank} sealed; ${signers.length} executors signed`);
   }
   console.log(`${roots.size} result among ${sealed.length} banks`);

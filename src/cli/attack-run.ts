@@ -17,7 +17,7 @@ import { Bank } from '../protocol/bank.js';
 import { decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from '../protocol/barrier/status.js';
 import type { ChainState } from '../protocol/config/chain.js';
 import type { Manifest } from '../protocol/config/manifest.js';
-import { type Evidence, evidenceName } from '../protocol/evidence/evidence.js';
+import { type Evidence, evidenceName } from '../protocol/evidence/format.js';
 import { type DryRunProver, ProofHost } from '../protocol/local/proof-host.js';
 import { Random } from '../protocol/local/random.js';
 import type { Seal } from '../protocol/seal/seal.js';

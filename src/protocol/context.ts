@@ -4,7 +4,7 @@ import type { ChainState } from './config/chain.js';
 import type { Manifest } from './config/manifest.js';
 import type { QuorumCertificate } from './consensus/certificate.js';
 import type { OwnData } from './dispersal/own-data.js';
-import type { Evidence } from './evidence/evidence.js';
+import type { Evidence } from './evidence/format.js';
 import type { DraftProposal } from './proposal/draft.js';
 import type { OverrideOffer } from './proposal/overrides.js';
 import { isSignedBy, type Statement } from './signing/statement.js';

@@ -13,7 +13,7 @@ import type { Safety } from './consensus/safety.js';
 import type { EpochContext } from './context.js';
 import type { OwnData } from './dispersal/own-data.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
-import type { Evidence } from './evidence/evidence.js';
+import type { Evidence } from './evidence/format.js';
 import { Finalizer } from './finalize/finalizer.js';
 import type { EpochConsensus } from './proposal/attestations.js';
 import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';

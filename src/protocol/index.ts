@@ -33,7 +33,7 @@ export { type BankEntry, Manifest } from './config/manifest.js';
 export { nextOverrideSet, type OverrideSet, signOverrideSet } from './config/override-set.js';
 export type { Profile, ProtocolParameters } from './config/parameters.js';
 export type { SetupError } from './config/setup.js';
-export type { Evidence } from './evidence/evidence.js';
+export type { Evidence } from './evidence/format.js';
 export {
   assembleReconfiguration,
   ConfigurationHistory,

@@ -41,7 +41,7 @@ export async function runEpoch() {
     disputed: report.keys.disputed,
     balance: formatValue(schema.fields[2], disputed.values[2]),
     signers: signers.length,
-    root: [...resultRoot].map((byte) => byte.toString(16).padStart(2, '0')).join(''),
+    root: resultRoot,
     proven: report.perBank.flatMap(({ id, evidence }) =>
       evidence.map(({ kind, verified }) => `${id}: ${kind}${verified ? '' : ', not verified'}`),
     ),

@@ -160,7 +160,7 @@ describe('the examples of the README', () => {
     });
     const { stdout } = await run(process.execPath, [project.write('readme.mjs', marks.join('\n'))]);
     expect(stdout.split('==\n').slice(1)).toEqual([
-      `true 2\n2 divergent [ 'west' ]\n32 true\n`,
+      `true 2\n2 divergent [ 'west' ]\n64 true\n`,
       `[ 1n, 100n ] function [ 'north' ]\n`,
     ]);
   });

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadBls } from '../../dist/crypto/bls/load.js';
-import { equalBytes } from '../../dist/crypto/encoding/bytes.js';
+import { toHex } from '../../dist/crypto/encoding/bytes.js';
 import { createBankKeystore } from '../../dist/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/keys/keys.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
@@ -16,8 +16,8 @@ import { verifyStore } from '../../dist/node/storage/verify-store.js';
 import { genesisChain } from '../../dist/protocol/config/chain.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
+import { checkSeal } from '../../dist/protocol/seal/check-seal.js';
 import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.js';
-import { checkSeal } from '../../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { csvLine } from '../../dist/report/files/formats.js';
 import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/equivocation.js';
@@ -254,7 +254,7 @@ export class Testbed {
           ),
         ),
       );
-    let parent = manifest.consortiumId;
+    let parent = toHex(manifest.consortiumId);
     for (let epoch = 0; epoch < this.epochs; epoch++) {
       const texts = new Set();
       for (const member of this.honest) {
@@ -271,7 +271,7 @@ export class Testbed {
         checkSeal(manifest, readSeal(JSON.parse(text), manifest), suite),
       );
       this.expect(
-        seals.every((seal) => equalBytes(seal.parent, parent) && equalBytes(seal.next, seals[0].next)),
+        seals.every((seal) => seal.parent === parent && seal.next === seals[0].next),
         `agreement: the seals of epoch ${epoch} differ`,
       );
       parent = seals[0].next;

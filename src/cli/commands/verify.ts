@@ -16,11 +16,12 @@ import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/se
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { DEALING_FAULTS } from '../../protocol/oprf/dkg/messages.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
 import { sealedTree } from '../../protocol/seal/receipts/issuer.js';
-import { checkSeal, type Seal } from '../../protocol/seal/seal.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';

@@ -28,6 +28,32 @@ export interface PostQuantumScheme {
   verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
 }
 
+/** An implementation of one of the schemes, with the interface of the package `@noble/post-quantum`. */
+export interface PostQuantumImplementation {
+  /** The lengths of its keys in bytes. */
+  readonly lengths: { readonly publicKey?: number };
+  /** Returns whether a signature is valid. */
+  verify(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean;
+}
+
+/** The part of a scheme that verifies. */
+export type PostQuantumVerifier = Pick<PostQuantumScheme, 'name' | 'verify'>;
+
+/** Adapts an implementation of the named scheme. It checks the lengths, because the implementation throws on wrong ones. */
+export function postQuantumVerifier(
+  name: PostQuantumName,
+  implementation: PostQuantumImplementation,
+): PostQuantumVerifier {
+  const sizes = POST_QUANTUM_SIZES[name];
+  return {
+    name,
+    verify: (key, message, signature) =>
+      key.length === sizes.key &&
+      signature.length === sizes.signature &&
+      implementation.verify(signature, message, key),
+  };
+}
+
 /**
  * Derives the seed of a bank's post-quantum key, which the caller should erase. The seed depends only on the
  * vault key, which has no public key and its own hardened derivation path. So a quantum attacker who recovers

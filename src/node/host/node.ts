@@ -15,7 +15,7 @@ import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { OverrideSet } from '../../protocol/config/override-set.js';
-import type { Evidence } from '../../protocol/evidence/evidence.js';
+import type { Evidence } from '../../protocol/evidence/format.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import type { Effects, Output, SealedOutput } from '../../protocol/wire/effects.js';

@@ -13,8 +13,8 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
-import { checkSeal } from '../../protocol/seal/seal.js';
 import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
 import { compareKeyText, URGENCY } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
@@ -382,11 +382,11 @@ export class Ledger {
    */
   verify(): LedgerAudit {
     const { suite } = this.options;
-    let next: Uint8Array | undefined;
+    let next: string | undefined;
     const withoutOverrideSet: number[] = [];
     for (const [epoch, { folder, manifest, seal }] of this.epochs) {
       const checked = checkSeal(manifest, seal, suite);
-      if (this.epochs.has(epoch - 1) && !equalBytes(checked.parent, next!))
+      if (this.epochs.has(epoch - 1) && checked.parent !== next)
         ledgerError(`epoch ${epoch} does not follow the one before`);
       next = checked.next;
       const file = join(folder, 'overrides.json');

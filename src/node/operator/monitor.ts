@@ -1,6 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Evidence } from '../../protocol/evidence/evidence.js';
-import { evidenceName } from '../../protocol/evidence/evidence.js';
+import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';

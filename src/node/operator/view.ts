@@ -5,7 +5,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
-import { evidenceName } from '../../protocol/evidence/evidence.js';
+import { evidenceName } from '../../protocol/evidence/format.js';
 import { type Html, html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { clipped, printable } from '../../report/terminal/printable.js';

@@ -3,9 +3,9 @@ import { pathToFileURL } from 'node:url';
 import type { Signer } from '@noble/post-quantum/utils.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import {
-  POST_QUANTUM_SIZES,
   type PostQuantumName,
   type PostQuantumScheme,
+  postQuantumVerifier,
 } from '../../crypto/keys/post-quantum.js';
 import { checkCrossSignatures, type KeyOwner, schemeOf } from '../../protocol/config/post-quantum-keys.js';
 
@@ -40,15 +40,10 @@ export function locateScheme(name: PostQuantumName): { url: string; member: stri
 export async function loadPostQuantum(name: PostQuantumName): Promise<PostQuantumScheme> {
   const { url, member } = locateScheme(name);
   const signer: Signer = (await import(url))[member];
-  const sizes = POST_QUANTUM_SIZES[name];
   return {
-    name,
+    ...postQuantumVerifier(name, signer),
     keygen: (seed) => signer.keygen(seed),
     sign: (secretKey, message) => signer.sign(message, secretKey),
-    verify: (key, message, signature) =>
-      key.length === sizes.key &&
-      signature.length === sizes.signature &&
-      signer.verify(signature, message, key),
   };
 }
 

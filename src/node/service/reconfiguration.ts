@@ -10,18 +10,16 @@ import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
-import { type ChainState, genesisChain, parentOf } from '../../protocol/config/chain.js';
+import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import { Manifest } from '../../protocol/config/manifest.js';
+import { followReconfiguration, RECONFIGURATION_FORMAT } from '../../protocol/reconfiguration/document.js';
 import {
   assembleReconfiguration,
-  ConfigurationHistory,
-  decodeReconfiguration,
   encodeReconfiguration,
   expectCompatibleSuccessor,
   type Reconfiguration,
 } from '../../protocol/reconfiguration/reconfiguration.js';
 import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
-import { checkSeal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { isCertified } from '../../replication/linear/checkpoints.js';
@@ -34,12 +32,6 @@ import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Membership, PeerTransport } from '../transport/types.js';
-
-/**
- * The `format` of a reconfiguration file. This string and the word "succession" in the file's name and
- * members are part of the on-disk format.
- */
-const FORMAT = 'concordat-handover';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {
@@ -128,7 +120,7 @@ export const reconfigurationFile = (folder: string, epoch: number): string =>
 function writeReconfiguration(folder: string, epoch: number, encoded: string, seal: object): void {
   replaceFile(
     reconfigurationFile(folder, epoch),
-    jsonText({ format: FORMAT, version: 1, succession: encoded, seal }),
+    jsonText({ format: RECONFIGURATION_FORMAT, version: 1, succession: encoded, seal }),
   );
 }
 
@@ -143,7 +135,10 @@ export function writeLogReconfiguration(
   final: AuditAnchor,
 ): void {
   const members = { manifest: toHex(successor.encode()), checkpoint: toHex(encode(anchorCodec, final)) };
-  replaceFile(reconfigurationFile(folder, epoch), jsonText({ format: FORMAT, version: 1, ...members }));
+  replaceFile(
+    reconfigurationFile(folder, epoch),
+    jsonText({ format: RECONFIGURATION_FORMAT, version: 1, ...members }),
+  );
 }
 
 /**
@@ -152,7 +147,12 @@ export function writeLogReconfiguration(
  */
 function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, suite: Suite) {
   const { format, version, manifest, checkpoint } = (json ?? {}) as Record<string, unknown>;
-  if (format !== FORMAT || version !== 1 || typeof manifest !== 'string' || typeof checkpoint !== 'string')
+  if (
+    format !== RECONFIGURATION_FORMAT ||
+    version !== 1 ||
+    typeof manifest !== 'string' ||
+    typeof checkpoint !== 'string'
+  )
     inputError(file, 'it is not a reconfiguration file of a consortium without a table');
   const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
   if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
@@ -181,24 +181,8 @@ export function nextConfiguration(
     const first = { ...genesisChain(successor), epoch: chain.epoch + 1 };
     return { manifest: successor, chain: first, earlierEpochs: [...earlierEpochs, chain.epoch], previous };
   }
-  const { format, version, succession, seal: last } = (json ?? {}) as Record<string, unknown>;
-  if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
-    inputError(file, 'it is not a reconfiguration file');
-  const seal = asInput(file, () => readSeal(last, manifest));
-  const epoch = seal.header.epoch + 1;
-  return asInput(file, () => {
-    checkSeal(manifest, seal, suite);
-    // A successor inherits only the epoch and the parent from the chain.
-    const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
-    const history = new ConfigurationHistory(manifest, suite, end);
-    history.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
-    return {
-      manifest: history.manifest,
-      chain: history.chain,
-      earlierEpochs: [...earlierEpochs, chain.epoch],
-      previous,
-    };
-  });
+  const next = asInput(file, () => followReconfiguration(previous, json, suite));
+  return { ...next, earlierEpochs: [...earlierEpochs, chain.epoch], previous };
 }
 
 /**

@@ -8,7 +8,7 @@ import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/ba
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { type Evidence, evidenceName } from '../../protocol/evidence/evidence.js';
+import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import { reconfigurationStatement } from '../../protocol/reconfiguration/reconfiguration.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { runOf } from '../../protocol/signing/run.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, chainCodec } from '../../protocol/config/chain.js';
-import { checkSeal } from '../../protocol/seal/seal.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { statementKey } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
@@ -68,7 +68,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
           fault(`the seal of epoch ${epoch} does not follow the one before`);
         chain ??= known.get(epoch);
         if (chain) chain = extendChain({ manifest, suite, chain }, { seal });
-        parent = chain?.parent ?? checkSeal(manifest, seal, suite).next;
+        parent = chain?.parent ?? fromHex(checkSeal(manifest, seal, suite).next);
         const next = known.get(epoch + 1);
         if (next && !equalBytes(encode(chainCodec, next), encode(chainCodec, chain ?? { ...next, parent })))
           fault(`the checkpoint of epoch ${epoch + 1} does not follow from the seals`);

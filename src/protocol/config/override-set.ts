@@ -149,7 +149,7 @@ export const requiredOverrideSigners = ({ faults, schema }: Manifest): number =>
 /** Whether at least `least` different banks signed a version, and all of its signatures are valid. */
 export function isCertified(
   manifest: Manifest,
-  suite: Suite,
+  suite: Pick<Suite, 'identity'>,
   version: OverrideSetVersion,
   least = requiredOverrideSigners(manifest),
 ): boolean {

@@ -3,6 +3,7 @@ import { bytes, oneOf, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys, BankSecrets } from '../../crypto/keys/keys.js';
+import type { PostQuantumVerifier } from '../../crypto/keys/post-quantum.js';
 import {
   POST_QUANTUM_NAMES,
   POST_QUANTUM_SIZES,
@@ -112,7 +113,7 @@ export function postQuantumKey(
  * this check, because it needs an optional package.
  * @throws {@link CrossSignatureError}
  */
-export function checkCrossSignatures(banks: readonly KeyOwner[], scheme: PostQuantumScheme): void {
+export function checkCrossSignatures(banks: readonly KeyOwner[], scheme: PostQuantumVerifier): void {
   for (const bank of banks) {
     const own = bank.postQuantum;
     if (

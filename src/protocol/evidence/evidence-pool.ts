@@ -2,13 +2,8 @@ import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { BankContext } from '../context.js';
 import type { Statement } from '../signing/statement.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
-import {
-  certifiedStatement,
-  checkEvidence,
-  type Evidence,
-  type StatementDetector,
-  statementDetector,
-} from './evidence.js';
+import { certifiedStatement, checkEvidence, type StatementDetector, statementDetector } from './evidence.js';
+import type { Evidence } from './format.js';
 
 /**
  * Collects the evidence that this bank finds or receives, at most one proof per faulty bank. It logs the

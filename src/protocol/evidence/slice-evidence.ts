@@ -4,9 +4,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
-import { MAX_FRAGMENTS } from '../../crypto/slices/fragments.js';
 import { checkSlice } from '../../crypto/slices/open.js';
 import type { Manifest } from '../config/manifest.js';
 import {
@@ -18,110 +16,20 @@ import {
   openSlices,
 } from '../dispersal/slice-check.js';
 import {
-  anySliceCodec,
   type Claims,
-  claimsCodec,
   claimsDigest,
   digestAvidFragment,
   type Envelope,
-  type EnvelopeDigest,
-  envelopeDigestCodec,
   envelopeStatement,
-  type SlicesHeader,
-  slicesHeaderCodec,
   slicesRoot,
   slicesStatement,
 } from '../dispersal/slice-header.js';
-import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
+import { type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
 import { runOf } from '../signing/run.js';
 import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
+import type { BadShares, BadSlices, FalseAttestation, SignedSlices, SliceEvidence } from './format.js';
 import { verifySignedStatement } from './signed-statement.js';
-
-/** A slices header with its dealer's signature. */
-export interface SignedSlices {
-  /** The whole header. */
-  readonly header: SlicesHeader;
-  /** The dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
-  readonly signature: Uint8Array;
-}
-
-/**
- * The fields of every proof against a dealer: its signed header, and its commitment to its records and
- * statistics.
- */
-export interface DealerProof {
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** @internal The slices header that the accused signed. */
-  readonly slices: SignedSlices;
-  /** @internal The accused's signed commitment for the same epoch. */
-  readonly commitment: SignedCommitment;
-}
-
-/** A signed envelope together with its receiver. */
-export interface Delivery {
-  /** The index of the receiving bank. */
-  readonly receiver: number;
-  /** The envelope as the dealer signed it, with a digest in place of the slice. */
-  readonly envelope: EnvelopeDigest;
-}
-
-/** Evidence of an invalid header, or of a signed envelope whose slice or share does not match the header. */
-export interface BadShares extends DealerProof {
-  /** The kind of evidence. */
-  readonly kind: 'bad-shares';
-  /** @internal The invalid envelope, or null if the header itself is invalid. */
-  readonly delivery: Delivery | null;
-}
-
-/** A proof against a dealer that contains everything needed to reconstruct its payload. */
-export interface OpenedProof extends DealerProof {
-  /** @internal The record versions that the dealer claims to hold. The header has their digest. */
-  readonly claims: Claims;
-  /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
-  readonly opened: readonly Slice[];
-}
-
-/**
- * Evidence of slices that are not a valid erasure coding, do not decrypt, or contain data that the accused
- * did not commit to.
- */
-export interface BadSlices extends OpenedProof {
-  /** The kind of evidence. */
-  readonly kind: 'bad-slices';
-}
-
-/**
- * Evidence of slices whose records the accused did commit to, but which are not the versions that it claimed
- * to hold.
- */
-export interface FalseAttestation extends OpenedProof {
-  /** The kind of evidence. */
-  readonly kind: 'false-attestation';
-}
-
-/** A proof that a dealer's dispersal is invalid. */
-export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
-
-const dealerFields = {
-  accused: u16,
-  slices: struct<SignedSlices>({ header: slicesHeaderCodec, signature: fixed(64, 'signature') }),
-  commitment: bareCommitmentCodec,
-};
-
-/** The canonical encoding of {@link BadShares}, without its kind. */
-export const badSharesCodec: Codec<Omit<BadShares, 'kind'>> = struct<Omit<BadShares, 'kind'>>({
-  ...dealerFields,
-  delivery: nullable(struct<Delivery>({ receiver: u16, envelope: envelopeDigestCodec })),
-});
-
-/** The canonical encoding of {@link BadSlices} and {@link FalseAttestation}, without their kind. */
-export const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
-  ...dealerFields,
-  claims: claimsCodec,
-  opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices'),
-});
 
 /**
  * Builds the evidence for a header that `acceptSlices` rejected or, if `delivered` is given, for an envelope

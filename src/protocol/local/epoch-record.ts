@@ -2,7 +2,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Evidence } from '../evidence/evidence.js';
+import type { Evidence } from '../evidence/format.js';
 import type { SignatureCounts } from '../signing/counting-suite.js';
 import { slotKey } from '../signing/slot.js';
 import type { Output, SealedOutput } from '../wire/effects.js';

@@ -4,13 +4,16 @@
  */
 
 import * as v from 'valibot';
+import { wrongType } from '../../crypto/encoding/argument.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import {
   POST_QUANTUM_SIZES,
+  type PostQuantumImplementation,
   type PostQuantumName,
-  type PostQuantumScheme,
+  type PostQuantumVerifier,
+  postQuantumVerifier,
 } from '../../crypto/keys/post-quantum.js';
 import { header, hex } from '../config/document-shapes.js';
 import type { Manifest } from '../config/manifest.js';
@@ -38,7 +41,12 @@ export interface CosignedSeal {
   readonly genesisId: Uint8Array;
 }
 
-/** The result of verifying co-signatures. */
+/**
+ * The result of verifying a seal's post-quantum co-signatures.
+ *
+ * @category Seals
+ * @experimental
+ */
 export interface VerifiedCosignatures {
   /** The signature scheme. */
   readonly scheme: PostQuantumName;
@@ -88,7 +96,7 @@ export function readCosignatures(
   manifest: Manifest,
   seal: Seal,
   document: unknown,
-  scheme: PostQuantumScheme,
+  scheme: PostQuantumVerifier,
 ): { genesisId: Uint8Array; signatures: Map<number, Uint8Array> } {
   const signed = v.strictObject({
     bank: v.pipe(v.string(), v.maxLength(64)),
@@ -137,7 +145,7 @@ export function checkCosignatures(
   manifest: Manifest,
   seal: Seal,
   document: unknown,
-  scheme: PostQuantumScheme,
+  scheme: PostQuantumVerifier,
   genesis?: Manifest,
 ): VerifiedCosignatures {
   checkCrossSignatures(manifest.banks, scheme);
@@ -157,6 +165,31 @@ export function checkCosignatures(
       `${got} are by keys of the trusted manifest, but ${wanted} are needed`,
     );
   return { scheme: scheme.name, signers, wanted };
+}
+
+/**
+ * Verifies co-signatures like {@link checkCosignatures}, with the caller's implementation of the scheme that the manifests name.
+ * @param trusted the manifest that the caller trusts: `manifest` itself, or the genesis manifest that it follows from
+ * @throws {@link CosignatureError}, `CROSS_SIGNATURE_INVALID`, `ArgumentError`
+ */
+export function checkCosignaturesWith(
+  {
+    manifest,
+    trusted,
+    seal,
+  }: { readonly manifest: Manifest; readonly trusted: Manifest; readonly seal: Seal },
+  document: unknown,
+  implementation: PostQuantumImplementation,
+): VerifiedCosignatures {
+  const name = schemeOf(trusted.banks);
+  if (!name) mismatch('the trusted manifest has no post-quantum keys');
+  if (
+    typeof implementation?.verify !== 'function' ||
+    implementation.lengths?.publicKey !== POST_QUANTUM_SIZES[name].key
+  )
+    wrongType('scheme', `the implementation of ${name} from @noble/post-quantum`);
+  const scheme = postQuantumVerifier(name, implementation);
+  return checkCosignatures(manifest, seal, document, scheme, trusted === manifest ? undefined : trusted);
 }
 
 function mismatch(reason: string): never {

@@ -12,10 +12,10 @@ import { Manifest } from '../config/manifest.js';
 import type { Profile } from '../config/parameters.js';
 import { schemeOf } from '../config/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../config/proof-terms.js';
-import { evidenceName } from '../evidence/evidence.js';
+import { evidenceName } from '../evidence/format.js';
 import { agreedValue, draftDigest } from '../proposal/draft.js';
 import { inRun, runOf } from '../signing/run.js';
-import type { Suite } from '../signing/suite.js';
+import type { SignatureSuite } from '../signing/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 
 /**
@@ -25,7 +25,7 @@ export type DocumentError =
   /** The JSON is not a document of this kind, for the given reason. */
   | {
       readonly code: 'DOCUMENT_MALFORMED';
-      readonly document: 'manifest' | 'seal' | 'decision';
+      readonly document: 'manifest' | 'seal' | 'decision' | 'reconfiguration';
       readonly reason: string;
     }
   /** A member of the summary disagrees with the canonical bytes. */
@@ -189,7 +189,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
  * @param document parsed JSON of any shape
  * @throws {@link DocumentError}, an encoding error, or the errors of {@link Manifest.assemble}
  */
-export function readManifest(document: unknown, suite: Suite): Manifest {
+export function readManifest(document: unknown, suite: SignatureSuite): Manifest {
   const canonical = canonicalBytes('manifest', document);
   const manifest = Manifest.decode(canonical, suite);
   expectSummary('manifest', document, manifestDocument(manifest));

@@ -3,13 +3,14 @@
  * into one document.
  */
 
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import { allPartitions } from '../../data/schema/partition.js';
 import { type Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
 import type { Suite } from '../signing/suite.js';
+import { checkSeal } from './check-seal.js';
 import {
   type ManifestDocument,
   matchesJson,
@@ -17,7 +18,7 @@ import {
   readSeal,
   type SealDocument,
 } from './documents.js';
-import { checkSeal, type VerifiedSeal } from './seal.js';
+import type { VerifiedSeal } from './seal.js';
 
 /** The reasons why a list of seals does not cover one whole table. */
 export type PartitionsError =
@@ -30,7 +31,12 @@ export type PartitionsError =
   /** This partition's seal is of another epoch than that of partition 0. */
   | { readonly code: 'PARTITION_EPOCH'; readonly partition: number; readonly epoch: number };
 
-/** A seal over seals as JSON. It has no signature of its own, so anybody can build it from the seals. */
+/**
+ * A seal over seals as JSON. It has no signature of its own, so anybody can build it from the seals.
+ *
+ * @category Partitions
+ * @experimental
+ */
 export interface PartitionsDocument {
   /** The kind of document. */
   readonly format: 'concordat-partitions';
@@ -54,7 +60,12 @@ export interface PartitionsDocument {
   }[];
 }
 
-/** The contents of a verified seal over seals. */
+/**
+ * The contents of a verified seal over seals.
+ *
+ * @category Partitions
+ * @experimental
+ */
 export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'root' | 'totals'> {
   /** True if the manifests are those of a dry run, which proves nothing to others. */
   readonly dryRun: boolean;
@@ -105,7 +116,7 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   return {
     dryRun: trusted.dryRun,
     epoch: first.epoch,
-    root: toHex(hash('partitions', ...seals.flatMap(({ next }, i) => [ids[i]!, next]))),
+    root: toHex(hash('partitions', ...seals.flatMap(({ next }, i) => [ids[i]!, fromHex(next)]))),
     totals,
     inputs: first.inputs.filter((bank) => seals.every(({ inputs }) => inputs.includes(bank))),
     seals,

@@ -3,12 +3,12 @@
  * aggregate BLS signature on its result. Anyone with the manifest can verify it offline. Its format is our
  * own.
  *
- * This file defines and verifies seals. The rest of the folder chains them, stores them as JSON, combines
+ * This file defines seals and verifies their signatures; check-seal.ts adds their evidence. The rest of the folder chains them, stores them as JSON, combines
  * partitions, adds post-quantum co-signatures, and proves single rows under a seal (`receipts/`).
  */
 
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
-import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
@@ -16,7 +16,7 @@ import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
-import { checkEvidence, type Evidence, evidenceCodec, surplusEvidence } from '../evidence/evidence.js';
+import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
 import {
   type AgreedSlices,
   agreedCodec,
@@ -29,7 +29,7 @@ import {
 } from '../proposal/draft.js';
 import { inRun, runOf } from '../signing/run.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
+import type { SignatureSuite } from '../signing/suite.js';
 
 /** The reasons to refuse a seal. */
 export type SealError =
@@ -141,7 +141,12 @@ export function executorsOf(header: Pick<DraftHeader, 'schedule' | 'inputs'>, co
   return ordered.slice(0, count);
 }
 
-/** The contents of a verified seal. */
+/**
+ * The contents of a verified seal, as plain JSON. Digests are 64 hexadecimal digits.
+ *
+ * @category Seals
+ * @stable
+ */
 export interface VerifiedSeal {
   /**
    * True if the manifest is that of a dry run. Whoever ran it can make any seal, so the seal proves nothing
@@ -155,16 +160,16 @@ export interface VerifiedSeal {
    * milliseconds. Omitted if the banks named none.
    */
   readonly run?: number;
-  /** The agreed value, 32 bytes. */
-  readonly value: Uint8Array;
-  /** The Merkle root of the result that the executors signed, 32 bytes. */
-  readonly resultRoot: Uint8Array;
+  /** The digest of the inputs that the banks agreed on. */
+  readonly value: string;
+  /** The Merkle root of the result that the executors signed. Receipts name the same root. */
+  readonly resultRoot: string;
   /** The number of keys in each class, over the union of all inputs. */
   readonly totals: Totals;
-  /** The link to the previous epoch, 32 bytes. In epoch 0 it is the consortium's id. */
-  readonly parent: Uint8Array;
+  /** The link to the previous epoch. In epoch 0 it is the consortium's id. */
+  readonly parent: string;
   /** The value that the next epoch's `parent` must have. */
-  readonly next: Uint8Array;
+  readonly next: string;
   /** The names of the banks whose data is in the result. */
   readonly inputs: readonly string[];
   /**
@@ -189,24 +194,21 @@ export interface VerifiedSeal {
     /** The names of the banks that signed this version. */
     readonly signers: readonly string[];
   };
-  /** The verified proofs of fault. */
-  readonly evidence: readonly Evidence[];
+  /** The banks that the seal proves faulty, each with the kind of fault, such as `two-commitments` or `bad-slices`. */
+  readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
 }
 
 /**
- * Verifies a seal against its manifest, offline. A valid seal guarantees that:
- * - a quorum of the manifest's banks decided these inputs;
- * - 2f + 1 of the 3f + 1 executors signed this result root, so no other root can be sealed;
- * - at least one honest bank computed the root, because an honest executor signs only what it computed or
- * what f + 1 others signed;
- * - all evidence in it is valid.
- *
- * It does not show that earlier epochs were sealed. For that, compare `parent` with the `next` of the
- * previous seal.
- *
+ * Verifies a seal like `checkSeal`, with a given function for its evidence.
+ * @param checkEvidence throws for invalid evidence. If it is null, a seal with any evidence is refused.
  * @throws {@link SealError}
  */
-export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): VerifiedSeal {
+export function checkSealWith(
+  manifest: Manifest,
+  seal: Seal,
+  suite: SignatureSuite,
+  checkEvidence: ((evidence: Evidence) => void) | null,
+): VerifiedSeal {
   if (!equalBytes(seal.consortiumId, manifest.consortiumId))
     refuse({ code: 'SEAL_WRONG_CONSORTIUM' }, 'the seal belongs to another manifest');
   const { header, commit } = seal;
@@ -240,10 +242,12 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
       `piece of evidence ${surplus} is more than a seal may carry, or a second one against the same bank`,
     );
   seal.evidence.forEach((evidence, index) => {
+    const detail = { code: 'SEAL_EVIDENCE_INVALID', index } as const;
+    if (!checkEvidence) refuse(detail, `piece of evidence ${index} cannot be verified`);
     try {
-      checkEvidence(manifest, evidence, suite);
+      checkEvidence(evidence);
     } catch {
-      refuse({ code: 'SEAL_EVIDENCE_INVALID', index }, `piece of evidence ${index} is invalid`);
+      refuse(detail, `piece of evidence ${index} is invalid`);
     }
   });
   const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
@@ -251,11 +255,11 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     dryRun: manifest.dryRun,
     epoch: header.epoch,
     ...inRun(runOf(header)),
-    value,
-    resultRoot: seal.root,
+    value: toHex(value),
+    resultRoot: toHex(seal.root),
     totals: seal.totals,
-    parent: header.parent,
-    next: parentOf(header.epoch, value, seal.root),
+    parent: toHex(header.parent),
+    next: toHex(parentOf(header.epoch, value, seal.root)),
     inputs: names(header.inputs),
     dealers: names(dealers),
     signers: names(commit.signers),
@@ -271,11 +275,14 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
       const keys = seal.unopened[column]!;
       return keys > 0 ? [{ bank, keys }] : [];
     }),
-    evidence: seal.evidence,
+    evidence: seal.evidence.map((each) => ({
+      accused: manifest.banks[each.accused]!.id,
+      kind: evidenceName(each),
+    })),
   };
 }
 
-function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: Suite): void {
+function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: SignatureSuite): void {
   const eligible = new Set(executorsOf(seal.header, manifest.executors));
   if (
     !areAscending(seal.executors, manifest.size) ||

@@ -4,7 +4,8 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
 import { overrideSetId } from '../config/override-set.js';
 import { leaderOutputOf } from '../proposal/new-view.js';
-import { checkSeal, type Seal, sealCodec } from './seal.js';
+import { checkSeal } from './check-seal.js';
+import { type Seal, sealCodec } from './seal.js';
 
 /** The error for a sealed epoch that does not extend a chain. An invalid seal throws `SealError` instead. */
 export type SealedEpochError = {

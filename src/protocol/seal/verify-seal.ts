@@ -1,30 +1,24 @@
-import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import type { VerifiedSeal } from './seal.js';
-
-/** Loads the checks and their cryptography on first use, which keeps `import 'concordat'` fast. */
-async function loadVerifier() {
-  const [{ loadBls }, { defaultSuite }, documents, seals, partitions] = await Promise.all([
-    import('../../crypto/bls/load.js'),
-    import('../signing/suite.js'),
-    import('./documents.js'),
-    import('./seal.js'),
-    import('./partitions.js'),
-  ]);
-  return { suite: defaultSuite(await loadBls()), ...documents, ...seals, ...partitions };
-}
+import type { VerifyOptions } from './verifier.js';
 
 /**
- * Verifies a seal document against a manifest document, offline: the manifest's keys and signatures, the
- * certificates in the seal, and all its evidence. `checkSeal` of `concordat/protocol` lists what a valid seal guarantees. Only
- * classical signatures are verified; for post-quantum ones use `checkCosignatures` of `concordat/protocol`.
+ * Verifies a seal against a manifest, offline: the manifest's keys and signatures, the seal's certificates, and all its evidence.
+ * With at most f Byzantine banks, a valid seal shows that a quorum agreed on the inputs, that an honest bank computed the result
+ * root from them, and that no other root is sealed for that epoch.
  *
- * @param manifest parsed JSON of any shape, such as that of `manifest.json`
- * @param seal parsed JSON of any shape, such as that of `seal.json`
- * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…`
- * or `BLS_…` for an invalid manifest, and `SEAL_…` for an invalid seal
+ * The manifest must come from a source that you trust, because anybody can create a consortium with the same names. Check
+ * `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that, compare its `parent` with the
+ * `next` of the previous one. Only classical signatures are verified here. `verifyCosignedSeal` of `concordat/verify` also
+ * verifies post-quantum ones.
+ *
+ * @param manifest the parsed JSON of `manifest.json`
+ * @param seal the parsed JSON of `seal.json`
+ * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or `BLS_…` for an
+ * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal
  * @example
  * ```ts
- * import { Dataset, defineSchema, reconcile, verifySeal } from 'concordat';
+ * import { Dataset, defineSchema, reconcile } from 'concordat';
+ * import { verifySeal } from 'concordat/verify';
  *
  * const schema = defineSchema({
  *   name: 'accounts',
@@ -40,39 +34,16 @@ async function loadVerifier() {
  * const { epoch, signers, dryRun } = await verifySeal(manifest, seal);
  * console.log(epoch, signers.length >= manifest.quorum, dryRun); // 0 true true
  * ```
- */
-export async function verifySeal(manifest: unknown, seal: unknown): Promise<VerifiedSeal> {
-  const { suite, readManifest, readSeal, checkSeal } = await loadVerifier();
-  const verified = readManifest(manifest, suite);
-  return checkSeal(verified, readSeal(seal, verified), suite);
-}
-
-/**
- * Verifies the seals of all partitions of a table, and combines them into one document, a "seal over seals".
- * It trusts the first manifest; use {@link verifyPartitions} to verify the result against a manifest that you
- * trust.
  *
- * @param parts the documents of each partition, by index
- * @throws the errors of {@link verifyPartitions}
+ * @category Seals
+ * @stable
  */
-export async function sealOverSeals(
-  parts: readonly Readonly<Record<'manifest' | 'seal', unknown>>[],
-): Promise<PartitionsDocument> {
-  const { suite, readManifest, checkPartitionSeals, partitionsSummary } = await loadVerifier();
-  const partitions = parts.map((part) => ({ manifest: part?.manifest, seal: part?.seal }));
-  const verified = checkPartitionSeals(readManifest(parts[0]?.manifest, suite), partitions, suite);
-  return { ...partitionsSummary(verified), partitions: partitions as PartitionsDocument['partitions'] };
-}
-
-/**
- * Verifies a seal over seals offline: the partitions are complete and disjoint, and their seals are valid and
- * of one epoch. `checkPartitions` of `concordat/protocol` lists what this does not guarantee.
- *
- * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
- * @param document parsed JSON of any shape
- * @throws `PARTITIONS_…`, `PARTITION_…`, or the errors of {@link verifySeal}
- */
-export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
-  const { suite, readManifest, checkPartitions } = await loadVerifier();
-  return checkPartitions(readManifest(manifest, suite), document, suite);
+export async function verifySeal(
+  manifest: unknown,
+  seal: unknown,
+  options: VerifyOptions = {},
+): Promise<VerifiedSeal> {
+  // The cryptography is loaded on first use, which keeps `import 'concordat'` fast.
+  const { verifySealDocument } = await import('./verifier.js');
+  return (await verifySealDocument(manifest, seal, options)).verified;
 }

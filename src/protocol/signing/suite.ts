@@ -50,6 +50,9 @@ export interface Suite {
   readonly ristretto: Ristretto;
 }
 
+/** The part of a suite that verifies signatures. Manifests, receipts and seals without evidence need no more. */
+export type SignatureSuite = Pick<Suite, 'bls' | 'identity'>;
+
 const dispersal: DispersalScheme = {
   dealing: Dispersal.accept,
   statistics: (threshold, width, commitments) =>

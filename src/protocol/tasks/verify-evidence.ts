@@ -1,5 +1,6 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { checkEvidence, type Evidence, evidenceCodec, evidenceName } from '../evidence/evidence.js';
+import { checkEvidence } from '../evidence/evidence.js';
+import { type Evidence, evidenceCodec, evidenceName } from '../evidence/format.js';
 import { readManifest } from '../seal/documents.js';
 import { loadSuite } from '../signing/load-suite.js';
 

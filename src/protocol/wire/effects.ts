@@ -5,7 +5,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import type { OverrideSet } from '../config/override-set.js';
-import type { Evidence } from '../evidence/evidence.js';
+import type { Evidence } from '../evidence/format.js';
 import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../signing/slot.js';

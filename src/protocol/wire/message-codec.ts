@@ -19,7 +19,7 @@ import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { checkpointsCodec } from '../config/chain.js';
 import { certificateCodec, timeoutCertificateCodec, VOTE_PHASES } from '../consensus/certificate.js';
 import { sliceCodecs, slicesHeaderPartCodec } from '../dispersal/slice-header.js';
-import { evidenceCodec } from '../evidence/evidence.js';
+import { evidenceCodec } from '../evidence/format.js';
 import { signedStatementCodec } from '../evidence/signed-statement.js';
 import { attestationsCodec } from '../proposal/attestations.js';
 import { signedCommitmentCodec } from '../proposal/commitment.js';

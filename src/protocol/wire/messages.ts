@@ -10,7 +10,7 @@ import type { ChainState } from '../config/chain.js';
 import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
 import type { Timeout } from '../consensus/host.js';
 import type { Envelope, SlicesHeaderPart } from '../dispersal/slice-header.js';
-import type { Evidence } from '../evidence/evidence.js';
+import type { Evidence } from '../evidence/format.js';
 import type { SignedStatement } from '../evidence/signed-statement.js';
 import type { Acknowledgement, Attestations, EpochVote } from '../proposal/attestations.js';
 import type { SignedCommitment } from '../proposal/commitment.js';

@@ -25,7 +25,7 @@ import {
   type SlicesHeaderPart,
   slicesHeaderPartCodec,
 } from '../dispersal/slice-header.js';
-import { type Evidence, evidenceCodec } from '../evidence/evidence.js';
+import { type Evidence, evidenceCodec } from '../evidence/format.js';
 import { contentsCodec, type ProposalContents } from '../proposal/draft.js';
 import { runOfStatement } from '../signing/run.js';
 import {

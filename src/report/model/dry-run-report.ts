@@ -2,7 +2,8 @@
 // simulator adds its own measurements.
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
-import { checkEvidence, type Evidence, evidenceName } from '../../protocol/evidence/evidence.js';
+import { checkEvidence } from '../../protocol/evidence/evidence.js';
+import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { DryRunSetup } from '../../protocol/local/options.js';

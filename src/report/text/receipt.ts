@@ -19,7 +19,9 @@ export function describeReceipt(
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { claim, undecidedFields } = verified;
-  const key = verified.key.map((text, i) => (fields[keyIndexes[i]!]!.sensitive ? REDACTED : text));
+  const key = keyIndexes
+    .map((index) => fields[index]!)
+    .map(({ name, sensitive }) => (sensitive ? REDACTED : verified.key[name]!));
   const cells = fields.flatMap(({ name, sensitive }) =>
     claim.state === 'present' && !undecidedFields.includes(name)
       ? [[name, sensitive ? REDACTED : claim.row[name]] as const]

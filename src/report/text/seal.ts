@@ -5,7 +5,6 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
 import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
-import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import type { Paint } from '../terminal/paint.js';
@@ -16,12 +15,6 @@ import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';
-
-const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string; kind: string }[] =>
-  seal.evidence.map((evidence) => ({
-    accused: manifest.banks[evidence.accused]!.id,
-    kind: evidenceName(evidence),
-  }));
 
 const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string][] =>
   overrides
@@ -46,9 +39,7 @@ export function partitionsJson(manifest: Manifest, { seals, ...whole }: Verified
 /** Formats a verified seal over partitions for the terminal. */
 export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
   const accused = whole.seals.flatMap((seal, i) =>
-    accusations(manifest, seal).map(
-      ({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`,
-    ),
+    seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`),
   );
   const facts: [string, string][] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
@@ -87,16 +78,16 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     epoch: seal.epoch,
     ...(seal.run && { run: seal.run }),
-    value: toHex(seal.value),
-    resultRoot: toHex(seal.resultRoot),
-    parent: toHex(seal.parent),
-    next: toHex(seal.next),
+    value: seal.value,
+    resultRoot: seal.resultRoot,
+    parent: seal.parent,
+    next: seal.next,
     totals: seal.totals,
     inputs: seal.inputs,
     signers: seal.signers,
     executors: seal.executors,
     ...(seal.overrides && { overrides: seal.overrides }),
-    evidence: accusations(manifest, seal),
+    evidence: seal.evidence,
     ...(manifest.proofs && {
       proofs: { ...proofTermsSummary(manifest.proofs), trusts: PROOF_TRUST_ASSUMPTIONS },
     }),
@@ -116,15 +107,13 @@ export function sealLines(
   signatures: string | undefined,
   paint: Paint,
 ): string[] {
-  const evidence = accusations(manifest, seal).map(
-    ({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`,
-  );
+  const evidence = seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`);
   const facts: Fact[] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
     ['Profile', manifest.profile],
     ['Epoch', grouped(seal.epoch)],
     ['Run', seal.run ? runInWords(seal.run) : undefined],
-    ['Result', toHex(seal.resultRoot)],
+    ['Result', seal.resultRoot],
     ['Keys', keysInWords(seal)],
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],
@@ -134,9 +123,9 @@ export function sealLines(
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
     ...(manifest.proofs ? PROOF_TRUST_ASSUMPTIONS : []).map((text): [string, string] => ['Trusts', text]),
-    ['Value', toHex(seal.value)],
-    ['Parent', toHex(seal.parent)],
-    ['Next', toHex(seal.next)],
+    ['Value', seal.value],
+    ['Parent', seal.parent],
+    ['Next', seal.next],
   ];
   const { partition } = manifest.schema;
   if (partition)

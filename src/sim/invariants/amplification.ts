@@ -1,7 +1,7 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
-import { evidenceCodec } from '../../protocol/evidence/evidence.js';
+import { evidenceCodec } from '../../protocol/evidence/format.js';
 import { slotKey } from '../../protocol/signing/slot.js';
 import {
   epochOf,

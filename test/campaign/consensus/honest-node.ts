@@ -14,11 +14,8 @@ import { Consensus } from '../../../src/protocol/consensus/consensus.js';
 import type { ConsensusApplication } from '../../../src/protocol/consensus/host.js';
 import { attestationTimeout } from '../../../src/protocol/consensus/pacemaker.js';
 import { Safety } from '../../../src/protocol/consensus/safety.js';
-import {
-  type Evidence,
-  type StatementDetector,
-  statementDetector,
-} from '../../../src/protocol/evidence/evidence.js';
+import { type StatementDetector, statementDetector } from '../../../src/protocol/evidence/evidence.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import type { EpochConsensus } from '../../../src/protocol/proposal/attestations.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { ProposalTracker } from '../../../src/protocol/proposal/proposal-tracker.js';

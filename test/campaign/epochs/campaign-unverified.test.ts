@@ -5,10 +5,7 @@ import { calm } from './calm-scenario.js';
 import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
 
-vi.mock('../../../src/protocol/seal/seal.js', async (original) => ({
-  ...(await original<typeof import('../../../src/protocol/seal/seal.js')>()),
-  checkSeal: () => {},
-}));
+vi.mock('../../../src/protocol/seal/check-seal.js', () => ({ checkSeal: () => {} }));
 
 /** One of four banks is down through two epochs, and one tells it falsely what was sealed. */
 const scenario: Scenario = {

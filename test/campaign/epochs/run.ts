@@ -1,7 +1,8 @@
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { checkEvidence, type Evidence } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord, OprfRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';

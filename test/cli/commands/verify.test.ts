@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import {
   manifestDocument,
   readManifest,
   readSeal,
   sealDocument,
 } from '../../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { exitCodeOf } from '../../../src/report/terminal/failure.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { progressOn } from '../../../src/cli/progress.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceName } from '../../../src/protocol/evidence/format.js';
 import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/statement.js';
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
 import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/layout.js';

@@ -1,7 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import type { SignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';

@@ -4,8 +4,8 @@ import {
   ballotStatement,
   certifiedBallot,
 } from '../../../src/protocol/consensus/certificate.js';
-import type { ContraryVote } from '../../../src/protocol/evidence/evidence.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import type { ContraryVote } from '../../../src/protocol/evidence/format.js';
 import { consortium, Net, others, type Packet } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });

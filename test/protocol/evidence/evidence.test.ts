@@ -4,13 +4,15 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import {
   checkEvidence,
+  type StatementDetector,
+  statementDetector,
+} from '../../../src/protocol/evidence/evidence.js';
+import {
   type Equivocation,
   type Evidence,
   evidenceCodec,
   evidenceName,
-  type StatementDetector,
-  statementDetector,
-} from '../../../src/protocol/evidence/evidence.js';
+} from '../../../src/protocol/evidence/format.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import {

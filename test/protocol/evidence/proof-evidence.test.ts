@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { checkEvidence, type Evidence, evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { type Evidence, evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';

@@ -8,8 +8,9 @@ import {
   slicesStatement,
 } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
-import { evidenceCodec, evidenceName, statementDetector } from '../../../src/protocol/evidence/evidence.js';
-import { type BadShares, badShares } from '../../../src/protocol/evidence/slice-evidence.js';
+import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
+import { type BadShares, evidenceCodec, evidenceName } from '../../../src/protocol/evidence/format.js';
+import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import type { Fixture } from '../fixtures/network.js';
 import {
   accusation,

@@ -35,7 +35,8 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import { slicesHeaderPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
-import { checkEvidence, evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
+import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import {
   assembleReconfiguration,
@@ -43,13 +44,14 @@ import {
   encodeReconfiguration,
   reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import {
   manifestDocument,
   readManifest,
   readSeal,
   sealDocument,
 } from '../../../src/protocol/seal/documents.js';
-import { checkSeal, sealCodec } from '../../../src/protocol/seal/seal.js';
+import { sealCodec } from '../../../src/protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';

@@ -11,7 +11,7 @@ import {
   type ReconfigurationSignature,
   reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import type { SealedEpoch } from '../../../src/protocol/seal/sealed-epoch.js';
 import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import {
   type ManifestDocument,
   manifestDocument,
@@ -9,7 +10,6 @@ import {
   type SealDocument,
   sealDocument,
 } from '../../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 

@@ -18,8 +18,8 @@ import {
   type ReconfigurationSignature,
   reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';

@@ -9,20 +9,15 @@ import {
   type QuorumCertificate,
   verifyCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
-import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
 import {
+  type Evidence,
   evidenceForSeal,
   MAX_EVIDENCE_BYTES,
   surplusEvidence,
-} from '../../../src/protocol/evidence/evidence.js';
+} from '../../../src/protocol/evidence/format.js';
 import { agreedValue, type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
-import {
-  checkSeal,
-  executorsOf,
-  resultStatement,
-  type Seal,
-  sealCodec,
-} from '../../../src/protocol/seal/seal.js';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
+import { executorsOf, resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 import { dealers, lying } from '../fixtures/slice-fixture.js';
 
@@ -70,9 +65,9 @@ describe('a seal', () => {
   it('holds, and says what was decided, by whom, and what comes next', () => {
     const verified = checkSeal(fixture.manifest, seal, fixture.suite);
     const value = agreedValue(draftDigest(seal.header), seal.agreed);
-    expect(verified).toMatchObject({ epoch: 0, value, resultRoot: seal.root, totals: seal.totals });
-    expect(verified.parent).toEqual(fixture.manifest.consortiumId);
-    expect(verified.next).toEqual(parentOf(0, value, seal.root));
+    expect(verified).toMatchObject({ epoch: 0, value: toHex(value), resultRoot: toHex(seal.root), totals: seal.totals });
+    expect(verified.parent).toBe(toHex(fixture.manifest.consortiumId));
+    expect(verified.next).toBe(toHex(parentOf(0, value, seal.root)));
     expect(verified.inputs).toHaveLength(N);
     expect(verified.signers.length).toBeGreaterThanOrEqual(4);
     expect(verified.executors.length).toBeGreaterThanOrEqual(3);

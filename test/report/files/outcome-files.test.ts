@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import { sealedTable } from '../../../src/protocol/seal/sealed-outcome.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { type BankResult, outcomeFiles } from '../../../src/report/files/outcome-files.js';

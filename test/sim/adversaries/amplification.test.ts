@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { evidenceCodec } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { datasetsOf, REFERENCE, run } from '../run/disputed-fixture.js';
 

@@ -4,8 +4,9 @@ import { ballotStatement } from '../../../src/protocol/consensus/certificate.js'
 import { dispersalShape } from '../../../src/protocol/dispersal/slice-check.js';
 import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { checkEvidence, type Evidence, type EvidenceError } from '../../../src/protocol/evidence/evidence.js';
-import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slice-evidence.js';
+import { checkEvidence, type EvidenceError } from '../../../src/protocol/evidence/evidence.js';
+import type { Evidence, OpenedProof } from '../../../src/protocol/evidence/format.js';
+import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';

@@ -4,7 +4,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';

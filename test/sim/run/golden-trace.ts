@@ -1,6 +1,6 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { highestSlot } from '../../../src/protocol/consensus/certificate.js';
-import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceName } from '../../../src/protocol/evidence/format.js';
 import type { Holding } from '../../../src/protocol/proposal/draft.js';
 import { electorateOf, isPartial } from '../../../src/protocol/proposal/draft.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';

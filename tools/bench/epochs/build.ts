@@ -9,7 +9,7 @@ const PROTOCOL_MODULES = [
   'config/chain',
   'config/quorum',
   'seal/documents',
-  'seal/seal',
+  'seal/check-seal',
   'signing/suite',
 ];
 
@@ -21,7 +21,7 @@ export interface Build {
     typeof import('../../../src/protocol/config/chain.js') &
     typeof import('../../../src/protocol/config/quorum.js') &
     typeof import('../../../src/protocol/seal/documents.js') &
-    typeof import('../../../src/protocol/seal/seal.js') &
+    typeof import('../../../src/protocol/seal/check-seal.js') &
     typeof import('../../../src/protocol/signing/suite.js');
   readonly sim: typeof import('../../../src/sim/index.js');
   readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;

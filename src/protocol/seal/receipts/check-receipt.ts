@@ -1,4 +1,3 @@
-import { loadBls } from '../../../crypto/bls/load.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { leafHash } from '../../../crypto/merkle/layers.js';
 import { verifyInclusion } from '../../../crypto/merkle/verify.js';
@@ -16,23 +15,36 @@ import {
 import type { Schema } from '../../../data/schema/schema.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
-import type { Suite } from '../../signing/suite.js';
-import { defaultSuite } from '../../signing/suite.js';
-import { readManifest } from '../documents.js';
+import type { SignatureSuite } from '../../signing/suite.js';
 import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {
   digestOfKey,
   expectNormalKey,
   parseCanonicalValue,
   provenOprfOutput,
+  type ReceiptClaim,
   type ReceiptDocument,
   readReceipt,
   receiptError,
 } from './receipt.js';
 
-/** The contents of a verified receipt. */
-export interface VerifiedReceipt
-  extends Pick<ReceiptDocument, 'consortiumId' | 'epoch' | 'resultRoot' | 'key' | 'claim'> {
+/**
+ * The contents of a verified receipt, as plain JSON. Values are text, written as in `reconciled.csv`.
+ *
+ * @category Receipts
+ * @stable
+ */
+export interface VerifiedReceipt {
+  /** The digest of the manifest whose banks signed, as 64 hexadecimal digits. */
+  readonly consortiumId: string;
+  /** The epoch of the result. */
+  readonly epoch: number;
+  /** The result root in that epoch's seal, as 64 hexadecimal digits. */
+  readonly resultRoot: string;
+  /** The key that the receipt is about, by field name. */
+  readonly key: Readonly<Record<string, string>>;
+  /** The proven claim: the key is `present` with this `row` by field name, `undecided`, or `absent`. */
+  readonly claim: ReceiptClaim;
   /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
   /** The names of the banks that signed the root, more than f. */
@@ -55,7 +67,7 @@ export interface VerifiedReceipt
  * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for an
  * invalid value; `OprfProtocolError` or an encoding error for an invalid transcript
  */
-export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite): VerifiedReceipt {
+export function checkReceipt(manifest: Manifest, document: unknown, suite: SignatureSuite): VerifiedReceipt {
   const receipt = readReceipt(document);
   const { consortiumId, epoch, resultRoot, key, claim } = receipt;
   if (consortiumId !== toHex(manifest.consortiumId))
@@ -75,22 +87,12 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
     consortiumId,
     epoch,
     resultRoot,
-    key,
+    key: Object.fromEntries(manifest.schema.keyIndexes.map((field, i) => [names[field]!, key[i]!])),
     claim,
     undecidedFields,
     signers,
     ...(absentByOverride > 0 && { absentByOverride }),
   };
-}
-
-/**
- * Verifies a receipt document against a manifest document, both parsed JSON of any shape.
- * {@link checkReceipt} describes what that guarantees.
- * @throws a `ConcordatError` for an invalid manifest or receipt
- */
-export async function verifyReceipt(manifest: unknown, receipt: unknown): Promise<VerifiedReceipt> {
-  const suite = defaultSuite(await loadBls());
-  return checkReceipt(readManifest(manifest, suite), receipt, suite);
 }
 
 /**
@@ -101,7 +103,7 @@ function provenEntry(
   sealed: SealedRoot,
   leaf: ReceiptDocument['leaves'][number],
   signed: Map<number, Uint8Array>,
-  suite: Suite,
+  suite: SignatureSuite,
 ): TreeEntry {
   const bytes = fromHex(leaf.entry);
   const entry = readEntry(bytes);

@@ -94,7 +94,11 @@ export function signRoot(
 }
 
 /** Returns whether a bank of the manifest signed this root for this epoch. */
-export function isRootSigned(sealed: SealedRoot, { bank, signature }: RootSignature, suite: Suite): boolean {
+export function isRootSigned(
+  sealed: SealedRoot,
+  { bank, signature }: RootSignature,
+  suite: Pick<Suite, 'identity'>,
+): boolean {
   const key = sealed.manifest.banks[bank]?.identity;
   return key !== undefined && suite.identity.verify(key, toBeSigned(sealed, bank), signature);
 }

@@ -1,0 +1,314 @@
+/**
+ * The kinds of evidence, their encoding, and the limits on the evidence in a seal. Verification is in evidence.ts. It needs the
+ * erasure coder and more curves, which a verifier therefore loads only for a seal that has evidence.
+ */
+
+import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import {
+  type Codec,
+  encode,
+  fixed,
+  list,
+  mapped,
+  nullable,
+  oneOf,
+  struct,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
+import { CHUNK_SIGNALS } from '../../crypto/proofs/chunk.js';
+import type { Claim } from '../../crypto/proofs/groth16.js';
+import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
+import type { Slice } from '../../crypto/slices/dispersal.js';
+import { MAX_FRAGMENTS } from '../../crypto/slices/fragments.js';
+import { MAX_BANKS } from '../config/manifest.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import { certificateCodec } from '../consensus/certificate.js';
+import {
+  anySliceCodec,
+  type Claims,
+  claimsCodec,
+  type EnvelopeDigest,
+  envelopeDigestCodec,
+  type SlicesHeader,
+  slicesHeaderCodec,
+} from '../dispersal/slice-header.js';
+import { bareCommitmentCodec, type SignedCommitment } from '../proposal/commitment.js';
+import type { StatementType } from '../signing/statement.js';
+import { type SignedStatement, signedStatementCodec } from './signed-statement.js';
+
+/** A slices header with its dealer's signature. */
+export interface SignedSlices {
+  /** The whole header. */
+  readonly header: SlicesHeader;
+  /** The dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * The fields of every proof against a dealer: its signed header, and its commitment to its records and
+ * statistics.
+ */
+export interface DealerProof {
+  /** The index of the faulty bank. */
+  readonly accused: number;
+  /** @internal The slices header that the accused signed. */
+  readonly slices: SignedSlices;
+  /** @internal The accused's signed commitment for the same epoch. */
+  readonly commitment: SignedCommitment;
+}
+
+/** A signed envelope together with its receiver. */
+export interface Delivery {
+  /** The index of the receiving bank. */
+  readonly receiver: number;
+  /** The envelope as the dealer signed it, with a digest in place of the slice. */
+  readonly envelope: EnvelopeDigest;
+}
+
+/** Evidence of an invalid header, or of a signed envelope whose slice or share does not match the header. */
+export interface BadShares extends DealerProof {
+  /** The kind of evidence. */
+  readonly kind: 'bad-shares';
+  /** @internal The invalid envelope, or null if the header itself is invalid. */
+  readonly delivery: Delivery | null;
+}
+
+/** A proof against a dealer that contains everything needed to reconstruct its payload. */
+export interface OpenedProof extends DealerProof {
+  /** @internal The record versions that the dealer claims to hold. The header has their digest. */
+  readonly claims: Claims;
+  /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
+  readonly opened: readonly Slice[];
+}
+
+/**
+ * Evidence of slices that are not a valid erasure coding, do not decrypt, or contain data that the accused
+ * did not commit to.
+ */
+export interface BadSlices extends OpenedProof {
+  /** The kind of evidence. */
+  readonly kind: 'bad-slices';
+}
+
+/**
+ * Evidence of slices whose records the accused did commit to, but which are not the versions that it claimed
+ * to hold.
+ */
+export interface FalseAttestation extends OpenedProof {
+  /** The kind of evidence. */
+  readonly kind: 'false-attestation';
+}
+
+/** A proof that a dealer's dispersal is invalid. */
+export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
+
+const dealerFields = {
+  accused: u16,
+  slices: struct<SignedSlices>({ header: slicesHeaderCodec, signature: fixed(64, 'signature') }),
+  commitment: bareCommitmentCodec,
+};
+
+/** The canonical encoding of {@link BadShares}, without its kind. */
+const badSharesCodec: Codec<Omit<BadShares, 'kind'>> = struct<Omit<BadShares, 'kind'>>({
+  ...dealerFields,
+  delivery: nullable(struct<Delivery>({ receiver: u16, envelope: envelopeDigestCodec })),
+});
+
+/** The canonical encoding of {@link BadSlices} and {@link FalseAttestation}, without their kind. */
+const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
+  ...dealerFields,
+  claims: claimsCodec,
+  opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices'),
+});
+
+/**
+ * Evidence of a signed new-view message with a VRF proof that is invalid for the seed in the same message.
+ */
+export interface BadProof {
+  /** The kind of evidence. */
+  readonly kind: 'bad-proof';
+  /** The index of the faulty bank. */
+  readonly accused: number;
+  /** @internal The statement of the new-view message, signed by the accused. */
+  readonly newView: SignedStatement;
+}
+
+/** The canonical encoding of {@link BadProof}, without its kind. */
+const badProofCodec: Codec<Omit<BadProof, 'kind'>> = struct<Omit<BadProof, 'kind'>>({
+  accused: u16,
+  newView: signedStatementCodec,
+});
+
+/**
+ * Evidence of a signed Groth16 proof that does not verify. It contains only commitments, and reveals nothing
+ * about records.
+ */
+export interface FalseProof {
+  /** The kind of evidence. */
+  readonly kind: 'false-proof';
+  /** The index of the faulty bank. */
+  readonly accused: number;
+  /** The epoch in which the claim was signed. */
+  readonly epoch: number;
+  /** @internal The proof of one chunk of rows, with its public signals. */
+  readonly claim: Claim;
+  /** @internal The accused's Ed25519 signature over the claim, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+const signal = mapped(fixed(32, 'signal'), (value: bigint) => numberToBytesBE(value, 32), bytesToNumberBE);
+
+export const claimCodec = struct<Claim>({
+  signals: list(signal, CHUNK_SIGNALS, 'signals'),
+  proof: fixed(PROOF_LENGTH, 'proof'),
+});
+
+/** The canonical encoding of {@link FalseProof}, without its kind. */
+const falseProofCodec: Codec<Omit<FalseProof, 'kind'>> = struct<Omit<FalseProof, 'kind'>>({
+  accused: u16,
+  epoch: u53,
+  claim: claimCodec,
+  signature: fixed(64, 'signature'),
+});
+
+/** Evidence that a bank signed two different statements where the protocol allows one. */
+export interface Equivocation {
+  /** The kind of evidence. */
+  readonly kind: 'equivocation';
+  /** The index of the faulty bank. */
+  readonly accused: number;
+  /** @internal A statement signed by the accused. */
+  readonly first: SignedStatement;
+  /** @internal A different statement of the same type, epoch and slot, also signed by the accused. */
+  readonly second: SignedStatement;
+}
+
+/**
+ * Evidence that a bank cast two votes in one phase and slot, one of which is known only as part of a
+ * certificate. It is needed because, when votes are broadcast, it may be that no bank receives both. It is
+ * sound because every BLS key has a proof of possession, so a valid aggregate includes the signature of each
+ * honest bank that it names.
+ */
+export interface ContraryVote {
+  /** The kind of evidence. */
+  readonly kind: 'contrary-vote';
+  /** The index of the faulty bank. */
+  readonly accused: number;
+  /** @internal A certificate that has the accused among its signers. */
+  readonly certificate: QuorumCertificate;
+  /** @internal The accused's vote for something else in the certificate's epoch, phase and slot. */
+  readonly vote: SignedStatement;
+}
+
+/** Evidence is decoded without a manifest, so the certificate uses the widest bitmap of signers. */
+const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
+  accused: u16,
+  certificate: certificateCodec(MAX_BANKS),
+  vote: signedStatementCodec,
+});
+
+/**
+ * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the bank's
+ * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
+ *
+ * @category Receipts and evidence
+ * @stable
+ */
+export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
+
+type EvidenceKind = Evidence['kind'];
+
+const equivocationCodec = struct<Omit<Equivocation, 'kind'>>({
+  accused: u16,
+  first: signedStatementCodec,
+  second: signedStatementCodec,
+});
+
+const kindCodec = oneOf(
+  [
+    'equivocation',
+    'bad-shares',
+    'bad-slices',
+    'false-attestation',
+    'bad-proof',
+    'contrary-vote',
+    'false-proof',
+  ] as const satisfies EvidenceKind[],
+  'kind',
+);
+
+const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Extract<Evidence, { kind: K }>, 'kind'>> } = {
+  equivocation: equivocationCodec,
+  'bad-shares': badSharesCodec,
+  'bad-slices': openedProofCodec,
+  'false-attestation': openedProofCodec,
+  'bad-proof': badProofCodec,
+  'contrary-vote': contraryVoteCodec,
+  'false-proof': falseProofCodec,
+};
+
+/**
+ * The canonical encoding of evidence: one byte for the kind, then its fields. Evidence of bad slices is as
+ * long as the payload that they open to, plus 24 bytes for each claimed version.
+ */
+export const evidenceCodec: Codec<Evidence> = {
+  write: (writer, evidence) => {
+    kindCodec.write(writer, evidence.kind);
+    (codecs[evidence.kind] as Codec<unknown>).write(writer, evidence);
+  },
+  read: (reader) => {
+    const kind = kindCodec.read(reader);
+    return { kind, ...codecs[kind].read(reader) } as Evidence;
+  },
+};
+
+const PLURALS: Partial<Record<StatementType, string>> = { sketch: 'sketches', slices: 'slices' };
+
+/**
+ * Returns the name of a fault for reports: for an equivocation `two-commitments` or the like, and otherwise
+ * the kind.
+ */
+export function evidenceName(evidence: Evidence): string {
+  if (evidence.kind !== 'equivocation') return evidence.kind;
+  const { type } = evidence.first.statement;
+  return `two-${PLURALS[type] ?? `${type}s`}`;
+}
+
+/**
+ * The maximum bytes of evidence in a seal: enough for bad slices of a few hundred records, or for hundreds of
+ * other proofs. Evidence that does not fit stays with the banks. The limit is needed because a seal is sent
+ * to every bank and kept forever, and a Byzantine collector could fill it with made-up proofs against itself.
+ */
+export const MAX_EVIDENCE_BYTES = 1 << 16;
+
+/** Returns as much of the evidence as fits into a seal, smallest first. */
+export function evidenceForSeal(evidence: readonly Evidence[]): Evidence[] {
+  const weighed = evidence.map((each) => ({ each, weight: encodedSizeOf(each) }));
+  weighed.sort((a, b) => a.weight - b.weight || a.each.accused - b.each.accused);
+  let total = 0;
+  return weighed.flatMap(({ each, weight }) => {
+    total += weight;
+    return total <= MAX_EVIDENCE_BYTES ? [each] : [];
+  });
+}
+
+/**
+ * Returns the index of the first piece of evidence that exceeds a seal's size limit or accuses a bank for the
+ * second time, or −1. No signature of a seal covers its evidence, so whoever forwards a seal could attach any
+ * valid evidence to it.
+ */
+export function surplusEvidence(evidence: readonly Evidence[]): number {
+  const accused = new Set<number>();
+  let total = 0;
+  return evidence.findIndex((each) => {
+    total += encodedSizeOf(each);
+    const again = accused.has(each.accused);
+    accused.add(each.accused);
+    return again || total > MAX_EVIDENCE_BYTES;
+  });
+}
+
+function encodedSizeOf(evidence: Evidence): number {
+  return encode(evidenceCodec, evidence).length;
+}

@@ -1,0 +1,6 @@
+// The checks that verifier.ts imports on demand. They are gathered in one module so that a bundler makes one chunk of them.
+export { manifestInForce } from '../reconfiguration/document.js';
+export { defaultSuite } from '../signing/suite.js';
+export { checkSeal } from './check-seal.js';
+export { checkCosignaturesWith } from './cosignatures.js';
+export { checkPartitionSeals, checkPartitions, partitionsSummary } from './partitions.js';

@@ -1,0 +1,80 @@
+/**
+ * The steps that the functions of `concordat/verify` share. An ordinary seal or receipt needs only signatures, so everything else
+ * is imported on demand, from full-verifier.ts. test/package/bundles.test.ts limits the size of what this file imports statically.
+ */
+
+import { loadBls } from '../../crypto/bls/load.js';
+import { expectList, expectObject, wrongType } from '../../crypto/encoding/argument.js';
+import { identity } from '../../crypto/keys/identity.js';
+import type { Manifest } from '../config/manifest.js';
+import type { SignatureSuite } from '../signing/suite.js';
+import { readManifest, readSeal } from './documents.js';
+import { checkSealWith, type Seal, type VerifiedSeal } from './seal.js';
+
+/**
+ * The options for verifying a seal or a receipt.
+ *
+ * @category Seals
+ * @stable
+ */
+export interface VerifyOptions {
+  /**
+   * The parsed JSON of the files `EPOCH.succession.json` that followed the given manifest, in any order. Each is verified, so they
+   * may come from anybody. The document must then be signed under the manifest that was in force in its epoch. A missing last
+   * reconfiguration cannot be detected, and leaves the keys that it retired in force.
+   */
+  readonly reconfigurations?: readonly unknown[];
+}
+
+/** The manifests against which a document is verified. */
+interface Manifests {
+  readonly suite: SignatureSuite;
+  /** The manifest that the caller gave. */
+  readonly trusted: Manifest;
+  /** The manifest of the document's epoch: `trusted` itself, or a successor. */
+  readonly inForce: Manifest;
+}
+
+/** Loads the checks that an ordinary seal or receipt does not need, with the complete suite. */
+export async function loadFullVerifier() {
+  const verifier = await import('./full-verifier.js');
+  return { ...verifier, suite: verifier.defaultSuite(await loadBls()) };
+}
+
+/**
+ * Verifies the trusted manifest, and finds the one that was in force in the epoch that a seal or receipt claims. The check of the
+ * document itself confirms that epoch. The manifest that the document names is ignored, because retired keys must not sign for
+ * later epochs.
+ */
+export async function manifestsFor(
+  manifest: unknown,
+  document: unknown,
+  options: VerifyOptions,
+): Promise<Manifests> {
+  const { reconfigurations = [], ...others } = expectObject(options, 'options');
+  // A misspelt option would leave retired keys in force.
+  if (Object.keys(others).length > 0) wrongType('options', 'an object with only `reconfigurations`');
+  const documents = expectList(reconfigurations, 'reconfigurations');
+  const suite = { bls: await loadBls(), identity };
+  const trusted = readManifest(manifest, suite);
+  if (documents.length === 0) return { suite, trusted, inForce: trusted };
+  const full = await loadFullVerifier();
+  const { epoch } = (document ?? {}) as { epoch?: unknown };
+  const inForce = full.manifestInForce(trusted, documents, typeof epoch === 'number' ? epoch : 0, full.suite);
+  return { suite, trusted, inForce };
+}
+
+/** Verifies a seal document, and returns its contents together with the decoded seal and its manifests. */
+export async function verifySealDocument(
+  manifest: unknown,
+  document: unknown,
+  options: VerifyOptions,
+): Promise<Manifests & { readonly seal: Seal; readonly verified: VerifiedSeal }> {
+  const manifests = await manifestsFor(manifest, document, options);
+  const { inForce, suite } = manifests;
+  const seal = readSeal(document, inForce);
+  if (seal.evidence.length === 0)
+    return { ...manifests, seal, verified: checkSealWith(inForce, seal, suite, null) };
+  const full = await loadFullVerifier();
+  return { ...manifests, seal, verified: full.checkSeal(inForce, seal, full.suite) };
+}
