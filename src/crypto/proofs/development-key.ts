@@ -24,20 +24,21 @@ const inG1 = (scalar: bigint): Uint8Array => encodeG1(bn254.G1.Point.BASE.multip
 const inG2 = (scalar: bigint): Uint8Array =>
   encodeG2(bn254.G2.Point.fromAffine(bn254.G2.Point.BASE.toAffine()).multiplyUnsafe(scalar));
 
+let head: Uint8Array | undefined;
 let key: VerificationKey | undefined;
+
+/** Returns the start of the encoded development key: α ‖ β ‖ γ ‖ δ. */
+function developmentKeyHead(): Uint8Array {
+  head ??= joinBytes([inG1(trapdoor('alpha')), ...[trapdoor('beta'), 1n, trapdoor('delta')].map(inG2)]);
+  return head;
+}
 
 /**
  * Returns the verification key that matches the development proving key. **Anybody can prove anything under
  * it**, so it is for simulations and dry runs only.
  */
 export function developmentKey(): VerificationKey {
-  key ??= VerificationKey.decode(
-    joinBytes([
-      inG1(trapdoor('alpha')),
-      ...[trapdoor('beta'), 1n, trapdoor('delta')].map(inG2),
-      ...DEVELOPMENT_INPUTS.map(inG1),
-    ]),
-  );
+  key ??= VerificationKey.decode(joinBytes([developmentKeyHead(), ...DEVELOPMENT_INPUTS.map(inG1)]));
   return key;
 }
 
@@ -48,7 +49,7 @@ export function developmentKey(): VerificationKey {
  */
 export function isDevelopmentKey(encoded: Uint8Array): boolean {
   expectAnyBytes(encoded, 'key');
-  const known = developmentKey().bytes;
+  const known = developmentKeyHead();
   const same = (from: number, to: number) => equalBytes(encoded.subarray(from, to), known.subarray(from, to));
   return same(0, 32) || same(32, 96) || same(160, 224);
 }

@@ -138,16 +138,16 @@ export function proofsConflict(
   return wide ? `cannot enforce the bounds of "${wide.name}", which are beyond 64 bits` : null;
 }
 
-const decoded = new WeakMap<ProofTerms, VerificationKey>();
+/** The key that was decoded last. Successive manifests, and those of all partitions, nearly always have the same one. */
+let decoded: VerificationKey | undefined;
 
 /**
  * Decodes and caches the verification key of these terms.
  * @throws `ProofError`, but never for the terms of a verified manifest
  */
 export function verificationKeyOf(terms: ProofTerms): VerificationKey {
-  if (equalBytes(terms.key, developmentKey().bytes)) return developmentKey();
-  if (!decoded.has(terms)) decoded.set(terms, VerificationKey.decode(terms.key));
-  return decoded.get(terms)!;
+  if (!decoded || !equalBytes(decoded.bytes, terms.key)) decoded = VerificationKey.decode(terms.key);
+  return decoded;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { PostQuantumImplementation } from '../../crypto/keys/post-quantum.j
 import type { VerifiedCosignatures } from './cosignatures.js';
 import { readManifest } from './documents.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
-import { checkReceipt, type VerifiedReceipt } from './receipts/check-receipt.js';
+import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';
 import type { VerifiedSeal } from './seal.js';
 import { loadFullVerifier, manifestsFor, type VerifyOptions, verifySealDocument } from './verifier.js';
 
@@ -41,7 +41,9 @@ export async function verifyReceipt(
   options: VerifyOptions = {},
 ): Promise<VerifiedReceipt> {
   const { inForce, suite } = await manifestsFor(manifest, receipt, options);
-  return checkReceipt(inForce, receipt, suite);
+  const { transcript } = (receipt ?? {}) as { transcript?: unknown };
+  if (transcript === undefined) return checkReceiptWith(inForce, receipt, suite, null);
+  return (await loadFullVerifier()).checkReceipt(inForce, receipt, suite);
 }
 
 /**

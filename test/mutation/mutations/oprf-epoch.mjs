@@ -188,9 +188,7 @@ export const oprfEpoch = [
     name: 'oprf-epoch-absent-by-element',
     fault: 'accepts an OPRF element without a transcript for a key that has no row',
     guarantee: 'privacy and integrity under the `private` profile',
-    edits: [
-      { file: 'protocol/seal/receipts/check-receipt.ts', find: 'isRow && witness &&', replace: 'witness &&' },
-    ],
+    edits: [{ file: 'protocol/seal/receipts/claim.ts', find: 'isRow && witness &&', replace: 'witness &&' }],
     campaign: 'oprf-epoch',
     attack: 'a present key called absent by a made-up OPRF element',
     alarm: /^oprf-epoch:/,
@@ -200,7 +198,11 @@ export const oprfEpoch = [
     fault: 'accepts the transcript of another input',
     guarantee: 'privacy and integrity under the `private` profile',
     edits: [
-      { file: 'protocol/seal/receipts/receipt.ts', find: '!equalBytes(input, digest)', replace: 'false' },
+      {
+        file: 'protocol/seal/receipts/check-receipt.ts',
+        find: '!equalBytes(input, digest)',
+        replace: 'false',
+      },
     ],
     campaign: 'oprf-epoch',
     attack: 'a present key called absent by another transcript',

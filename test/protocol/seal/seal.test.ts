@@ -65,7 +65,12 @@ describe('a seal', () => {
   it('holds, and says what was decided, by whom, and what comes next', () => {
     const verified = checkSeal(fixture.manifest, seal, fixture.suite);
     const value = agreedValue(draftDigest(seal.header), seal.agreed);
-    expect(verified).toMatchObject({ epoch: 0, value: toHex(value), resultRoot: toHex(seal.root), totals: seal.totals });
+    expect(verified).toMatchObject({
+      epoch: 0,
+      value: toHex(value),
+      resultRoot: toHex(seal.root),
+      totals: seal.totals,
+    });
     expect(verified.parent).toBe(toHex(fixture.manifest.consortiumId));
     expect(verified.next).toBe(toHex(parentOf(0, value, seal.root)));
     expect(verified.inputs).toHaveLength(N);

@@ -10,11 +10,11 @@ import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
 import type { Suite } from '../../signing/suite.js';
 import type { Seal } from '../seal.js';
+import { provenOprfOutput } from './check-receipt.js';
 import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from './cose.js';
 import {
   digestOfKey,
   expectNormalKey,
-  provenOprfOutput,
   type ReceiptClaim,
   type ReceiptDocument,
   type ReceiptError,

@@ -5,7 +5,6 @@
  */
 
 import * as v from 'valibot';
-import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { ENTRY_LENGTH } from '../../../data/outcome/result-tree.js';
 import { keyDigest } from '../../../data/records/record.js';
@@ -21,8 +20,7 @@ import {
   valueError,
 } from '../../../data/schema/value.js';
 import { hexOf } from '../../config/document-shapes.js';
-import { MAX_BANKS, type Manifest } from '../../config/manifest.js';
-import { verifyOprfTranscript } from '../../oprf/transcript.js';
+import { MAX_BANKS } from '../../config/manifest.js';
 
 /** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {
@@ -180,16 +178,6 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
   const digest = keyDigest(schema, values);
   expectInRange(schema, values);
   return digest;
-}
-
-/**
- * Verifies a transcript for a key's digest, and returns the OPRF output.
- * @throws `RECEIPT_NOT_PROVEN`, or the errors of `verifyOprfTranscript`
- */
-export function provenOprfOutput(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
-  const { input, oprfOutput } = verifyOprfTranscript(manifest, transcript);
-  if (!equalBytes(input, digest)) receiptError('RECEIPT_NOT_PROVEN', 'the transcript is for another key');
-  return oprfOutput;
 }
 
 /**

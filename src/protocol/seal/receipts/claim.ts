@@ -1,0 +1,214 @@
+// Verifies that the leaves of a receipt are signed and prove its claim. check-receipt.ts adds the check of OPRF transcripts.
+import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
+import { leafHash } from '../../../crypto/merkle/layers.js';
+import { verifyInclusion } from '../../../crypto/merkle/verify.js';
+import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
+import {
+  classContent,
+  LEAF,
+  leafCommitment,
+  readEntry,
+  readHead,
+  rowContent,
+  rowDigest,
+  type TreeEntry,
+} from '../../../data/outcome/result-tree.js';
+import type { Schema } from '../../../data/schema/schema.js';
+import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
+import type { Manifest } from '../../config/manifest.js';
+import type { SignatureSuite } from '../../signing/suite.js';
+import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
+import {
+  digestOfKey,
+  expectNormalKey,
+  parseCanonicalValue,
+  type ReceiptClaim,
+  type ReceiptDocument,
+  readReceipt,
+  receiptError,
+} from './receipt.js';
+
+/**
+ * The contents of a verified receipt, as plain JSON. Values are text, written as in `reconciled.csv`.
+ *
+ * @category Receipts
+ * @stable
+ */
+export interface VerifiedReceipt {
+  /** The digest of the manifest whose banks signed, as 64 hexadecimal digits. */
+  readonly consortiumId: string;
+  /** The epoch of the result. */
+  readonly epoch: number;
+  /** The result root in that epoch's seal, as 64 hexadecimal digits. */
+  readonly resultRoot: string;
+  /** The key that the receipt is about, by field name. */
+  readonly key: Readonly<Record<string, string>>;
+  /** The proven claim: the key is `present` with this `row` by field name, `undecided`, or `absent`. */
+  readonly claim: ReceiptClaim;
+  /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
+  readonly dryRun: boolean;
+  /** The names of the banks that signed the root, more than f. */
+  readonly signers: readonly string[];
+  /** The names of the fields of a present row that have no decided value. */
+  readonly undecidedFields: readonly string[];
+  /**
+   * The number of keys that overrides removed from that epoch's result. Given only if the receipt's key is
+   * absent, because it may be one of them.
+   */
+  readonly absentByOverride?: number;
+}
+
+/** Verifies an OPRF transcript for a key's digest, and returns the OPRF output. */
+type TranscriptCheck = (manifest: Manifest, digest: Uint8Array, transcript: Uint8Array) => Uint8Array;
+
+/**
+ * Verifies a receipt like `checkReceipt`, with a given function for its OPRF transcript.
+ * @param checkTranscript if it is null, a receipt with a transcript is refused
+ */
+export function checkReceiptWith(
+  manifest: Manifest,
+  document: unknown,
+  suite: SignatureSuite,
+  checkTranscript: TranscriptCheck | null,
+): VerifiedReceipt {
+  const receipt = readReceipt(document);
+  const { consortiumId, epoch, resultRoot, key, claim } = receipt;
+  if (consortiumId !== toHex(manifest.consortiumId))
+    receiptError('RECEIPT_WRONG_CONSORTIUM', 'the receipt belongs to another manifest');
+  const sealed = { manifest, epoch, root: fromHex(resultRoot) };
+  const signed = new Map<number, Uint8Array>();
+  const entries = receipt.leaves.map((leaf) => provenEntry(sealed, leaf, signed, suite));
+  if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries))
+    receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
+  const names = manifest.schema.fields.map(({ name }) => name);
+  const undecidedFields =
+    claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
+  const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
+  const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
+  return {
+    dryRun: manifest.dryRun,
+    consortiumId,
+    epoch,
+    resultRoot,
+    key: Object.fromEntries(manifest.schema.keyIndexes.map((field, i) => [names[field]!, key[i]!])),
+    claim,
+    undecidedFields,
+    signers,
+    ...(absentByOverride > 0 && { absentByOverride }),
+  };
+}
+
+/**
+ * Verifies that a leaf is under the root and that f + 1 banks signed the root, and returns the leaf's entry.
+ * @param signed the signatures verified so far, by bank; all leaves carry the same ones
+ */
+function provenEntry(
+  sealed: SealedRoot,
+  leaf: ReceiptDocument['leaves'][number],
+  signed: Map<number, Uint8Array>,
+  suite: SignatureSuite,
+): TreeEntry {
+  const bytes = fromHex(leaf.entry);
+  const entry = readEntry(bytes);
+  const banks = new Set<number>();
+  for (const text of leaf.receipts) {
+    const cose = decodeCose(sealed, fromHex(text));
+    if (!cose || cose.index !== entry.index || cose.size !== entry.size)
+      receiptError('RECEIPT_MALFORMED', 'a COSE Receipt does not match this consortium, epoch and entry');
+    verifyInclusion({ ...cose, leaf: leafHash(bytes), root: sealed.root });
+    const isKnown = equalOrAbsent(signed.get(cose.bank) ?? null, cose.signature);
+    if (banks.has(cose.bank) || !(isKnown || isRootSigned(sealed, cose, suite)))
+      receiptError(
+        'RECEIPT_NOT_SIGNED',
+        `the signature of ${sealed.manifest.banks[cose.bank]!.id} is invalid or repeated`,
+      );
+    signed.set(cose.bank, cose.signature);
+    banks.add(cose.bank);
+  }
+  const { faults } = sealed.manifest;
+  if (banks.size <= faults)
+    receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${faults + 1} signatures that it needs`);
+  return entry;
+}
+
+/**
+ * Returns the name under which the result tree stores a key: its digest, or under the `private` profile its
+ * OPRF output.
+ *
+ * For a present row, an unproven OPRF element suffices, because only the true output matches the row's leaf.
+ * Any other claim needs a transcript. Otherwise a made-up element could give an output that is in no leaf
+ * ("absent"), or one that a Byzantine bank planted in its dataset ("undecided").
+ */
+function leafNameOf(
+  manifest: Manifest,
+  { key, claim, witness, transcript }: ReceiptDocument,
+  checkTranscript: TranscriptCheck | null,
+): Uint8Array {
+  const digest = digestOfKey(manifest.schema, key);
+  const isRow = claim.state === 'present';
+  if (!manifest.oprf) {
+    if (!witness && !transcript) return digest;
+  } else if (isRow && witness && !transcript) return oprfOutputOf(digest, fromHex(witness));
+  else if (!isRow && transcript && !witness && checkTranscript)
+    return checkTranscript(manifest, digest, fromHex(transcript));
+  return receiptError(
+    'RECEIPT_NOT_PROVEN',
+    'under the private profile, and only there, a row needs an OPRF element and any other key a transcript',
+  );
+}
+
+function provesClaim(
+  schema: Schema,
+  { key, claim, salt }: ReceiptDocument,
+  digest: Uint8Array,
+  entries: readonly TreeEntry[],
+): boolean {
+  const opens = (
+    [entry, ...more]: readonly TreeEntry[],
+    kind: number,
+    name: Uint8Array,
+    content: Uint8Array,
+  ): boolean =>
+    salt !== null &&
+    more.length === 0 &&
+    entry?.kind === kind &&
+    compareName(entry, name) === 0 &&
+    equalBytes(entry.commitment, leafCommitment(fromHex(salt), content));
+  if (claim.state === 'present') {
+    const cells = new Map(Object.entries(claim.row));
+    const values = schema.fields.map((field) => {
+      const text = cells.get(field.name);
+      cells.delete(field.name);
+      return typeof text === 'string' ? parseCanonicalValue(field, text) : text;
+    });
+    return (
+      cells.size === 0 &&
+      opens(entries, LEAF.row, digest, rowContent(rowDigest(schema, values), claim.override))
+    );
+  }
+  const [head, ...rest] = entries;
+  if (head?.kind !== LEAF.head) return false;
+  const { idKey, rows } = readHead(head);
+  const id = keyIdUnder(idKey, digest);
+  if (claim.state === 'undecided')
+    return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
+  expectNormalKey(schema, key);
+  /**
+   * Checks that no leaf from index `first` to before `end` has this name: takes the name's neighbours off
+   * `rest`, and returns whether they are adjacent.
+   */
+  const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
+    const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : first - 1;
+    const above = rest[0]?.kind === kind && compareName(rest[0], name) > 0 ? rest.shift()!.index : end;
+    return above === below + 1;
+  };
+  return (
+    salt === null &&
+    isGap(LEAF.row, digest, 1, 1 + rows) &&
+    isGap(LEAF.undecided, id, 1 + rows, head.size - 1) &&
+    rest.length === 0
+  );
+}
+
+const compareName = (entry: TreeEntry, name: Uint8Array): number =>
+  compareBytes(entry.name.subarray(0, name.length), name);
