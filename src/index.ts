@@ -1,45 +1,31 @@
 /**
  * Concordat: Byzantine fault-tolerant data reconciliation for consortia of banks.
  *
- * This entry point has what most programs need: define a schema, build datasets, reconcile them, and verify a seal. The
- * simulator is in `concordat/sim`. The layers below have their own entry points: `concordat/crypto`, `concordat/data` and
- * `concordat/protocol`.
+ * This entry point defines schemas, builds datasets, reconciles them in one process, and verifies seals. It runs in
+ * Node.js, Deno, Bun and browsers. To run a real bank in a service, use `openBank` of `concordat/node`.
  *
- * @packageDocumentation
+ * @categoryDescription Schemas and rows
+ * Describe a table, and load a bank's rows into a dataset.
+ * @categoryDescription Reconciling
+ * Agree on one table, and read its rows and breaks.
+ * @categoryDescription Custom rules
+ * Decide disputed keys with your own functions.
+ * @categoryDescription Seals
+ * Verify the signed record of an epoch.
+ * @categoryDescription Errors
+ * Tell the library's errors apart by their codes.
+ * @module concordat
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { DecideKey } from './data/outcome/host-rules.js';
+export type { CustomRules, FieldRule, KeyRule } from './data/outcome/host-rules.js';
 export type { Break, ReconciledTable } from './data/outcome/reconciled-table.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
-export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
 export type { Row, RowInput } from './data/schema/row.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema, parseSchema } from './data/schema/schema-json.js';
-export type { BankDataset, ReconcileOptions } from './protocol/local/options.js';
-export type { Reconcile, ResultRules } from './protocol/local/result-rules.js';
+export { Bank } from './protocol/bank.js';
+export type { ReconcileProgress } from './protocol/local/local-run.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { verifySeal } from './protocol/seal/verify-seal.js';
-export { reconcile } from './reconcile.js';
-export type { ReconcileOutcome } from './report/model/dry-run-report.js';
-export type {
-  Distance,
-  NamedBreak,
-  NamedExplanation,
-  NamedRecord,
-  NamedSide,
-  OutcomeDetails,
-} from './report/model/outcome-details.js';
-export type {
-  BankReport,
-  BankState,
-  DifferenceReport,
-  EpochReport,
-  Flow,
-  KeyCounts,
-  NaiveReport,
-  Report,
-  StatisticsReport,
-  SuspicionReport,
-  Timeline,
-} from './report/model/report.js';
+export { type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';

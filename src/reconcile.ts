@@ -1,18 +1,96 @@
-import { expectKnownOptions } from './data/option-error.js';
-import type { ReconcileOptions } from './protocol/local/options.js';
-import type { ReconcileOutcome } from './report/model/dry-run-report.js';
+import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
+import type { CustomRules } from './data/outcome/host-rules.js';
+import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
+import type { Dataset } from './data/records/dataset.js';
+import type { Schema } from './data/schema/schema.js';
+import type { ReconcileProgress } from './protocol/local/local-run.js';
+import type { ManifestDocument, SealDocument } from './protocol/seal/documents.js';
+
+/**
+ * The options of {@link reconcile}.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export interface ReconcileOptions<S extends Schema = Schema> extends CustomRules<NoInfer<S>> {
+  /** The schema of all datasets. A dataset of any other schema is refused. */
+  readonly schema: S;
+  /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
+  readonly datasets:
+    | Readonly<Record<string, Dataset<NoInfer<S>>>>
+    | readonly { readonly id: string; readonly dataset: Dataset<NoInfer<S>> }[];
+  /** The number f of Byzantine banks to tolerate. The default is the most that n banks allow, ⌊(n − 1)/3⌋. */
+  readonly faults?: number;
+  /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */
+  readonly profile?: 'shared' | 'private';
+  /** The column statistics that banks open: totals (the default under `shared`), each bank's own, or none. */
+  readonly statistics?: 'aggregate' | 'open' | 'none';
+  /**
+   * The most records that one bank can be made to disclose in an epoch. Disputed keys beyond the limit stay
+   * unresolved. The default is that of a real bank.
+   */
+  readonly disclosureRateLimit?: number;
+  /**
+   * Limits breaks and explanations to what the named bank would learn in a real consortium. By default they show
+   * the records of all banks, which only a dry run can do.
+   */
+  readonly reportOf?: string;
+  /** Makes the keys and the order of messages repeatable. Anyone who knows the seed can forge the seal. */
+  readonly seed?: number;
+  /**
+   * Stops the run, which then rejects with the signal's reason. It takes effect between two steps of a bank. The
+   * longest step handles one whole dataset.
+   */
+  readonly signal?: AbortSignal | undefined;
+  /** Called when a stage begins, and every 25 messages. If it throws, the run rejects with that error. */
+  readonly onProgress?: ((progress: ReconcileProgress) => void) | undefined;
+}
+
+/**
+ * The result of {@link reconcile}. It is a plain object that `JSON.stringify` accepts.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTable<S> {
+  /**
+   * Whether the banks sealed a result. If not, all lists are empty. Honest banks fail to agree only if a custom
+   * rule is not deterministic, or if their datasets have too little in common.
+   */
+  readonly agreement: boolean;
+  /** The manifest of the consortium that was created for this run, as JSON. It is marked as a dry run. */
+  readonly manifest: ManifestDocument;
+  /** The seal as JSON, or null without agreement. It counts the keys of each class, and names the banks that took part. */
+  readonly seal: SealDocument | null;
+  /** The traffic of the epoch among all banks, without transport headers. */
+  readonly traffic: { readonly messages: number; readonly bytes: number };
+}
+
+const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
+  schema: true,
+  datasets: true,
+  faults: true,
+  profile: true,
+  statistics: true,
+  disclosureRateLimit: true,
+  reportOf: true,
+  seed: true,
+  functions: true,
+  decide: true,
+  signal: true,
+  onProgress: true,
+};
 
 /**
  * Reconciles the datasets of several banks in this process, with the real protocol and real cryptography.
  *
- * This is a dry run: it creates the keys and the manifest of all banks, so its seal proves nothing to others and is marked
- * accordingly. Banks that do not trust each other would each run their own `Bank` and get the same rows. All banks follow the
- * protocol here; to add adversaries, invariant checks and the naive baseline, use `simulateDatasets` of `concordat/sim`.
+ * This is a dry run: it creates the keys of all banks, so its seal proves nothing to others and is marked
+ * accordingly. Banks that do not trust each other each call `openBank` of `concordat/node`, and get the same rows.
+ * All banks follow the protocol here; `concordat/sim` adds adversaries, invariant checks and measurements.
  *
- * By default the schema's rules compute the result from the agreed inputs. `options.functions`, `options.decide` and
- * `options.reconcile` replace them by any deterministic function.
+ * The work is done on the calling thread, which returns to the event loop between steps.
  *
- * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; the reason of `options.signal`
  * @example
  * ```ts
  * import { Dataset, defineSchema, reconcile } from 'concordat';
@@ -27,21 +105,41 @@ import type { ReconcileOutcome } from './report/model/dry-run-report.js';
  * const copyOf = (balance: string) => Dataset.fromObjects(schema, [{ account: 1, balance }]);
  * const datasets = { north: copyOf('12.50'), south: copyOf('12.50'), east: copyOf('12.50'), west: copyOf('99.00') };
  *
- * const { report, rows, breaks } = await reconcile({ schema, datasets });
- * console.log(report.agreement, rows[0]?.values, breaks[0]?.dissenters); // true [ 1n, 1250n ] [ 'west' ]
+ * const { rows, breaks } = await reconcile({ schema, datasets, signal: AbortSignal.timeout(60_000) });
+ * console.log(rows, breaks[0]?.dissenters); // [ { account: 1n, balance: '12.50' } ] [ 'west' ]
  * ```
+ * @category Reconciling
+ * @stable
  */
-export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
+export function reconcile<S extends Schema>(options: ReconcileOptions<S>): Promise<ReconcileResult<S>>;
+export async function reconcile(options: ReconcileOptions): Promise<ReconcileResult> {
+  expectKnownOptions(options, OPTIONS);
+  const { signal, onProgress, ...settings } = options;
+  const schema = expectSchema(settings.schema);
+  if (onProgress !== undefined && typeof onProgress !== 'function')
+    optionError('onProgress', 'is not a function');
+  signalOption(signal)?.throwIfAborted();
   // Loaded on demand, so that a program that only defines schemas or verifies seals does not load the protocol.
-  const [{ RECONCILE_OPTIONS, setUpReconcile }, { LOCAL_NETWORK, runLocally }, reports] = await Promise.all([
+  const [{ setUpReconcile }, { runLocally }, documents, { explainWithAllRecords }] = await Promise.all([
     import('./protocol/local/options.js'),
     import('./protocol/local/local-run.js'),
-    import('./report/model/dry-run-report.js'),
+    import('./protocol/seal/documents.js'),
+    import('./report/model/revealed.js'),
   ]);
-  expectKnownOptions(options, RECONCILE_OPTIONS);
-  const setup = await setUpReconcile(options);
-  const startedAt = reports.wallClock();
-  const { consortium, record } = runLocally(setup, setup.banks, reports.wallClock);
-  const run = { setup, consortium, last: record, adversaries: new Map(), network: LOCAL_NETWORK, startedAt };
-  return reports.dryRunOutcome(run, reports.dryRunReport(run), null);
+  const setup = await setUpReconcile(settings);
+  const clock = () => performance.now();
+  const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress });
+
+  const ids = setup.banks.map(({ id }) => id);
+  const { reportOf = null } = setup;
+  const reader = reportOf === null ? record.sealed.findIndex((each) => each?.outcome) : ids.indexOf(reportOf);
+  const outcome = record.sealed[reader]?.outcome;
+  const revealed = outcome && reportOf === null && explainWithAllRecords(record, reader, outcome, ids);
+  return {
+    agreement: Boolean(outcome),
+    ...reconciledTable(schema, { rows: [], breaks: [], explanations: [], ...outcome, ...revealed }),
+    manifest: documents.manifestDocument(consortium.manifest),
+    seal: outcome ? documents.sealDocument(consortium.manifest, record.sealed[reader]!.seal) : null,
+    traffic: record.traffic.total,
+  };
 }

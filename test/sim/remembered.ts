@@ -93,6 +93,7 @@ vi.mock('../../src/protocol/local/memoised-suite.js', async (original) => {
 });
 
 export const { simulate } = await import('../../src/sim/run/simulate.js');
+export const { dryRun } = await import('../../src/report/model/dry-run.js');
 export const { reconcile } = await import('../../src/reconcile.js');
 export const { simulateDatasets } = await import('../../src/sim/run/simulate-datasets.js');
 export const { runConsortium } = await import('../../src/sim/run/run.js');

@@ -5,13 +5,13 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { ReconcileOptions } from '../../protocol/local/options.js';
-import { reconcile } from '../../reconcile.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { explainJsonl, reconciledCsv, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../report/files/tree-file.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
+import { dryRun } from '../../report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { breakLines } from '../../report/terminal/break-lines.js';
 import { label } from '../../report/terminal/layout.js';
@@ -228,7 +228,7 @@ async function runEpoch(
   { adversary = [], baseline = false, compress = false }: ReconcileFlags,
   options: ReconcileOptions,
 ): Promise<ReconcileOutcome> {
-  if (adversary.length === 0 && !baseline && !compress) return reconcile(options);
+  if (adversary.length === 0 && !baseline && !compress) return dryRun(options);
   const { simulateDatasets } = await import('../../sim/run/simulate-datasets.js');
   return simulateDatasets({
     ...options,

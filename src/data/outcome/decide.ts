@@ -3,17 +3,18 @@ import { refusalOf } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
-import { canonicalClaims, decided, unresolved } from '../resolve/claims.js';
-import {
-  type FieldClaim,
-  type HostFunctions,
-  majority,
-  type Resolution,
-  resolveField,
-} from '../resolve/resolve.js';
+import { canonicalClaims, unresolved } from '../resolve/claims.js';
+import { type FieldClaim, majority, type Resolution, resolveField } from '../resolve/resolve.js';
 import { type Field, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';
-import type { HostAnswer } from './host-rules.js';
+import {
+  askFieldRule,
+  askKeyRule,
+  type CustomRules,
+  type KeyAnswer,
+  type OpenedKey,
+  resolveToAnswer,
+} from './host-rules.js';
 import type { ReconcileRequest } from './request.js';
 
 /** The decided value of one field, and how it was decided. */
@@ -24,7 +25,7 @@ export interface FieldDecision {
   readonly value: Value;
   /**
    * The rule that decided: `settled`, a rule of the schema, `abstain` if no opened version claims a value,
-   * `override`, or `function` for the host's {@link DecideKey}.
+   * `override`, the name of a custom field rule, or `function` for the host's `decide`.
    */
   readonly rule: string;
   /** Names of the inputs that support the value. */
@@ -57,12 +58,6 @@ export interface KeyDecision {
   }[];
 }
 
-/** The host's rules, with `decide` wrapped by `hostDecider`. */
-export interface HostRules {
-  readonly functions?: HostFunctions;
-  readonly decide?: (row: ConflictRow, versions: readonly (Entry | null)[]) => HostAnswer;
-}
-
 /**
  * Decides a disputed key field by field from its opened versions, using the host's function and the schema's
  * rules. Returns null if no version is opened or, under the `private` profile, if the opened versions have at
@@ -78,7 +73,7 @@ export function decideFields(
   request: ReconcileRequest,
   row: ConflictRow,
   versions: readonly (Entry | null)[],
-  rules: HostRules = {},
+  rules: CustomRules = {},
 ): KeyDecision | null {
   const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
@@ -87,7 +82,7 @@ export function decideFields(
   // be true only if an honest bank is among its holders.
   if (first.oprfElements && row.column.filter((version) => open[version - 1]).length <= request.faults)
     return null;
-  const answer = rules.decide?.(row, open);
+  const answer = rules.decide && askKeyRule(rules.decide, { request, row, open });
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;
   const values: (Value | undefined)[] = [];
@@ -140,30 +135,29 @@ function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | nul
 }
 
 /** The inputs for resolving the fields of one disputed row. */
-interface Dispute {
-  readonly request: ReconcileRequest;
-  readonly row: ConflictRow;
-  readonly open: readonly (Entry | null)[];
-  readonly rules: HostRules;
+interface Dispute extends OpenedKey {
+  readonly rules: CustomRules;
 }
 
-function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): Resolution {
+function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Resolution {
   const { request, row, open, rules } = dispute;
   const field = request.schema.fields[f]!;
   if (typeof answer === 'string') return unresolved(answer);
   const claims = claimsOf(dispute, f);
   if (answer?.has(field.name))
-    return decided('function', answer.get(field.name) as Value, 0, canonicalClaims(claims), field);
+    return resolveToAnswer('function', field, answer.get(field.name), canonicalClaims(claims));
   const versionOf = (input: number): Entry | null => open[(row.column[input] ?? 0) - 1] ?? null;
   const withholds = (input: number): boolean => (row.column[input] ?? 0) > 0 && versionOf(input) === null;
   const withheld = row.column.filter((_, input) => withholds(input)).length;
   if (claims.length === 0 && field.empty === 'abstain') return resolveUnclaimed(withheld, request.faults);
-  return resolveField(field, claims, {
+  const { resolve: rule, tolerance } = field;
+  if (typeof rule === 'object' && 'function' in rule)
+    return askFieldRule(rule.function, rules.functions, dispute, field, canonicalClaims(claims));
+  return resolveField({ resolve: rule, tolerance }, claims, {
     faults: request.faults,
     bankIds: request.banks,
     withheld,
     withholds,
-    lacking: row.column.flatMap((version, input) => (version === 0 ? [input] : [])),
     instants: (name) => {
       const at = request.schema.fields.findIndex((other) => other.name === name);
       return (input) => {
@@ -171,7 +165,6 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
         return typeof instant === 'bigint' ? instant : null;
       };
     },
-    ...(rules.functions && { functions: rules.functions }),
   });
 }
 

@@ -1,134 +1,262 @@
-import { decode, encode } from '../../crypto/encoding/encoding.js';
+/**
+ * Custom rules: functions of the host application that decide disputed keys. They see and return values in the
+ * forms of a row, which are not normalised again. They receive copies, and an error in one leaves fields unresolved instead of stopping the epoch.
+ */
+
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import type { Entry } from '../records/dataset.js';
-import type { OpenedStatistics } from '../records/statistics.js';
-import { guarded, type HostFunctions } from '../resolve/host.js';
-import { type Schema, schemaCodec } from '../schema/schema.js';
-import type { Value } from '../schema/value.js';
-import type { ReconcileRequest } from './request.js';
-import { banksWithVersion } from './request.js';
+import { FIGURES, statisticsFields } from '../records/statistics.js';
+import { compareValues, decided, type FieldClaim, type Resolution, unresolved } from '../resolve/claims.js';
+import type { Field } from '../schema/field.js';
+import {
+  type FieldValue,
+  fromFieldValue,
+  type Row,
+  type RowInput,
+  type RowKey,
+  type TypesOf,
+  toFieldValue,
+  toKey,
+  toRow,
+  typeName,
+} from '../schema/row.js';
+import type { Schema } from '../schema/schema.js';
+import { didYouMean } from '../schema/spelling.js';
+import { formatDecimal, type Value } from '../schema/value.js';
+import { banksWithVersion, type ReconcileRequest } from './request.js';
 
-/** Custom reconciliation rules that the host application supplies. They must be the same at every bank. */
-export interface ReconcileRules {
-  /** The resolvers for fields whose schema names a function. */
-  readonly functions?: HostFunctions;
-  /** A function that is called for every disputed key, before the schema's rules. */
-  readonly decide?: DecideKey;
+/**
+ * Functions that decide disputed keys in place of the schema's built-in rules.
+ *
+ * They are called only for disputed keys that are agreed to exist. Within such a key nothing constrains them:
+ * the function itself must make sure that f Byzantine banks cannot sway it.
+ *
+ * A function must be synchronous, deterministic and the same at every bank. It may depend only on its argument:
+ * no clock, randomness, locale or state kept between calls. Otherwise banks compute different results, and the
+ * epoch gets no seal if too few agree. Two different results are never sealed.
+ *
+ * @category Custom rules
+ * @experimental
+ */
+export interface CustomRules<S extends Schema = Schema> {
+  /** The rule for each field whose definition says `resolve: { function: NAME }`, by that name. */
+  readonly functions?: {
+    readonly [Name in keyof TypesOf<S>['functions']]: FieldRule<TypesOf<S>['functions'][Name]>;
+  };
+  /** A function that is asked about every disputed key before the rules of its fields. */
+  readonly decide?: KeyRule<S>;
 }
 
-/** A disputed key, as passed to {@link DecideKey}. It is a frozen copy, which the function may keep. */
-export interface DisputedKey {
-  /** The schema of the values. */
-  readonly schema: Schema;
+/** The facts about a disputed key that every custom rule receives. */
+export interface Dispute {
   /** The fault tolerance f: at most this many of the banks are Byzantine. */
   readonly faults: number;
-  /**
-   * The opened versions by descending support, each with its values in schema order and the names of its
-   * holders.
-   */
-  readonly versions: readonly { readonly values: readonly Value[]; readonly banks: readonly string[] }[];
-  /** Names of the banks that hold the key in versions that were not opened. */
+  /** The names of the banks that hold the key in versions that were not opened. Their values are unknown. */
   readonly withheld: readonly string[];
-  /**
-   * Names of the inputs that lack the key. If absence is a vote they were outvoted; otherwise they abstain.
-   */
+  /** The names of the banks that lack the key. If absence is a vote they were outvoted; otherwise they abstain. */
   readonly lacking: readonly string[];
-  /** The opened column statistics, or null if none were opened. */
-  readonly statistics: OpenedStatistics | null;
 }
 
-/** The decided values by field name. The schema's rule resolves any field that is undefined or omitted. */
-export type KeyAnswer = Readonly<Record<string, Value | undefined>>;
-
-/**
- * A function of the host application that decides a disputed key. Returning undefined leaves the key to the
- * schema's rules.
- *
- * It is called only for disputed keys that are agreed to exist, so it cannot affect unanimous, settled or
- * unvouched keys, or which keys exist. Within a disputed key nothing constrains it: the function itself must
- * make sure that f Byzantine banks cannot sway its decision.
- *
- * It must terminate, be deterministic and be the same at every bank. It may depend only on its argument: no
- * clock, randomness, platform-dependent floating point, or state kept between calls. Otherwise banks compute
- * different results, and the epoch gets no seal if too few agree. Two different results are never sealed.
- *
- * If it throws, names an unknown field or changes a key field, its answer is discarded and all non-key fields
- * are unresolved. A value that is invalid for its field leaves that field unresolved.
- */
-export type DecideKey = (key: DisputedKey) => KeyAnswer | undefined;
-
-/** The answer of a {@link DecideKey} function: values by field name, or the reason why it was discarded. */
-export type HostAnswer = ReadonlyMap<string, unknown> | string;
-
-/**
- * Wraps the host's `decide` function for the rows of one request. The function receives only frozen copies,
- * and if it throws, the wrapper returns a text that says why.
- * @returns a function of a row and its versions, of which at least one must be opened
- */
-export function hostDecider(
-  request: ReconcileRequest,
-  decide: DecideKey,
-): (row: ConflictRow, versions: readonly (Entry | null)[]) => HostAnswer {
-  // Encoding and decoding gives a deep copy, so the host cannot change the schema that digests depend on.
-  const schema = decode(schemaCodec, encode(schemaCodec, request.schema));
-  const statistics = frozenCopy(request.statistics);
-  const banksWith = (row: ConflictRow, test: (version: number) => boolean): readonly string[] =>
-    Object.freeze(banksWithVersion(request, row, test));
-  return (row, versions) =>
-    guarded<HostAnswer>(
-      'function',
-      () => {
-        const open = versions.flatMap((entry, v) =>
-          entry
-            ? [
-                Object.freeze({
-                  values: Object.freeze([...entry.values]),
-                  banks: banksWith(row, (version) => version === v + 1),
-                }),
-              ]
-            : [],
-        );
-        const key: DisputedKey = Object.freeze({
-          schema,
-          faults: request.faults,
-          versions: Object.freeze(open),
-          withheld: banksWith(row, (version) => version > 0 && !versions[version - 1]),
-          lacking: banksWith(row, (version) => version === 0),
-          statistics,
-        });
-        return readAnswer(decide(key), request.schema, open[0]!.values);
-      },
-      (reason) => reason,
-    );
+/** The argument of a {@link FieldRule}. */
+export interface DisputedField<T = FieldValue> extends Dispute {
+  /** The name of the field. */
+  readonly field: string;
+  /** The distinct values in ascending order, null first, each with the names of the banks that claim it. */
+  readonly claims: readonly { readonly value: T; readonly banks: readonly string[] }[];
+  /** One value for each bank that claims one, without nulls, in ascending order. Decimals are ordered as numbers. */
+  readonly sorted: readonly NonNullable<T>[];
 }
 
-function frozenCopy(statistics: OpenedStatistics | null): OpenedStatistics | null {
+/**
+ * A custom rule that decides one field of a disputed key. The field stays unresolved if the rule returns undefined
+ * or an invalid value, or throws; the break then says why. {@link CustomRules} states what a rule must not do.
+ *
+ * @category Custom rules
+ * @experimental
+ */
+export type FieldRule<T = FieldValue> = (dispute: DisputedField<T>) => T | undefined;
+
+/** The count, sum and sum of squares of the values in one column, as exact decimal texts. */
+export type ColumnFigures = Readonly<Record<'count' | 'sum' | 'sumOfSquares', string>>;
+
+/** The argument of a {@link KeyRule}. */
+export interface DisputedKey<S extends Schema = Schema> extends Dispute {
+  /** The key fields. */
+  readonly key: RowKey<S>;
+  /** The opened versions of the record by descending support, each with the names of the banks that hold it. */
+  readonly versions: readonly { readonly row: Row<S>; readonly banks: readonly string[] }[];
+  /** For each field, one value for each bank of `versions`, without nulls, in ascending order. */
+  readonly sorted: { readonly [Name in keyof Row<S>]: readonly NonNullable<Row<S>[Name]>[] };
+  /** The opened statistics of the integer and decimal fields outside the key, or null if none were opened. */
+  readonly statistics: {
+    /** The names of the banks whose datasets are counted. */
+    readonly banks: readonly string[];
+    /** The figures of all these datasets together, by field. */
+    readonly totals: Readonly<Record<string, ColumnFigures>>;
+    /** The figures of each dataset in the order of `banks`, or null if only the totals were opened. */
+    readonly each: readonly Readonly<Record<string, ColumnFigures>>[] | null;
+  } | null;
+}
+
+/**
+ * A custom rule that sees a whole disputed key, and returns values by field name. The schema's rules decide the
+ * fields that it leaves out or undefined, and all fields if it returns undefined.
+ *
+ * An invalid value leaves its field unresolved. If the rule throws, names an unknown field or changes the key, all
+ * fields outside the key are unresolved. {@link CustomRules} states what a rule must not do.
+ *
+ * @category Custom rules
+ * @experimental
+ */
+export type KeyRule<S extends Schema = Schema> = (
+  dispute: DisputedKey<S>,
+) => { readonly [Name in keyof RowInput<S>]?: RowInput<S>[Name] | undefined } | undefined;
+
+/** The answer of a {@link KeyRule}: unchecked values by field name, or the reason why it was discarded. */
+export type KeyAnswer = ReadonlyMap<string, unknown> | string;
+
+/** A disputed key with the versions that were opened, of which there is at least one. */
+export interface OpenedKey {
+  readonly request: ReconcileRequest;
+  readonly row: ConflictRow;
+  readonly open: readonly (Entry | null)[];
+}
+
+/** Calls the host's `decide` function about a disputed key. */
+export function askKeyRule(rule: KeyRule, opened: OpenedKey): KeyAnswer {
+  const { request, row, open } = opened;
+  const { schema } = request;
+  const held = row.column.flatMap((version) => open[version - 1] ?? []);
+  const { values } = held[0]!;
+  const sortedValuesOf = (field: Field, f: number) => {
+    const all = held.map((entry) => entry.values[f]!);
+    return [field.name, sortedValues(field, all)] as const;
+  };
+  const dispute: DisputedKey = {
+    ...disputeOf(opened),
+    key: toKey(schema, values),
+    versions: open.flatMap((entry, v) => {
+      const banks = banksWithVersion(request, row, (version) => version === v + 1);
+      return entry ? [{ row: toRow(schema, entry.values), banks }] : [];
+    }),
+    sorted: Object.fromEntries(schema.fields.map(sortedValuesOf)),
+    statistics: statisticsByName(request),
+  };
+  try {
+    return readKeyAnswer(rule(dispute), schema, values);
+  } catch (error) {
+    return `function failed: ${messageOf(error)}`;
+  }
+}
+
+/**
+ * Resolves a field with the host's function of that name.
+ * @param claims in canonical form
+ */
+export function askFieldRule(
+  name: string,
+  functions: CustomRules['functions'] = {},
+  opened: OpenedKey,
+  field: Field,
+  claims: readonly FieldClaim[],
+): Resolution {
+  if (!Object.hasOwn(functions, name)) return unresolved(`no function "${name}" is registered`);
+  const dispute: DisputedField = {
+    ...disputeOf(opened),
+    field: field.name,
+    claims: claims.map(({ value, banks }) => ({
+      value: toFieldValue(field, value),
+      banks: banks.map((input) => opened.request.banks[input]!),
+    })),
+    sorted: sortedValues(
+      field,
+      claims.flatMap(({ value, banks }) => banks.map(() => value)),
+    ),
+  };
+  try {
+    const answer = functions[name]!(dispute);
+    if (answer === undefined) return unresolved(`function "${name}" decided no value`);
+    return resolveToAnswer(name, field, answer, claims);
+  } catch (error) {
+    return unresolved(`function "${name}" failed: ${messageOf(error)}`);
+  }
+}
+
+/** Returns the decision for a value that a custom rule gave, or says why it is no value of the field. */
+export function resolveToAnswer(
+  rule: string,
+  field: Field,
+  answer: unknown,
+  claims: readonly FieldClaim[],
+): Resolution {
+  try {
+    return decided(rule, fromFieldValue(field, answer, false), 0, claims, field);
+  } catch (error) {
+    return unresolved(`decided by ${rule}, but ${messageOf(error)}`);
+  }
+}
+
+function disputeOf({ request, row, open }: OpenedKey): Dispute {
+  return {
+    faults: request.faults,
+    withheld: banksWithVersion(request, row, (version) => version > 0 && !open[version - 1]),
+    lacking: banksWithVersion(request, row, (version) => version === 0),
+  };
+}
+
+function sortedValues(field: Field, values: readonly Value[]): NonNullable<FieldValue>[] {
+  return values
+    .filter((value) => value !== null)
+    .sort(compareValues)
+    .map((value) => toFieldValue(field, value)!);
+}
+
+function statisticsByName({ schema, statistics }: ReconcileRequest): DisputedKey['statistics'] {
   if (!statistics) return null;
+  const byField = (figures: readonly bigint[]): Record<string, ColumnFigures> =>
+    Object.fromEntries(
+      statisticsFields(schema).map((field, i) => {
+        const scale = field.type === 'decimal' ? field.scale : 0;
+        const text = (power: number) => formatDecimal(figures[FIGURES * i + power]!, power * scale);
+        return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
+      }),
+    );
   const { banks, totals, each } = statistics;
-  return Object.freeze({
-    banks: Object.freeze([...banks]),
-    totals: Object.freeze([...totals]),
-    each: each && Object.freeze(each.map((own) => Object.freeze([...own]))),
-  });
+  return { banks: [...banks], totals: byField(totals), each: each?.map(byField) ?? null };
 }
 
-/**
- * Validates the shape of an answer. Its getters may throw, so this must run inside `guarded`. The values are
- * checked later, field by field.
- */
-function readAnswer(answer: unknown, schema: Schema, values: readonly Value[]): HostAnswer {
+/** Validates the shape of an answer, whose getters may throw. The values are checked later, field by field. */
+function readKeyAnswer(answer: unknown, schema: Schema, values: readonly Value[]): KeyAnswer {
   if (answer === undefined) return new Map();
   // A promise, map or array has no field properties, and would otherwise pass as an empty answer.
-  if (Object.prototype.toString.call(answer) !== '[object Object]')
-    return 'function did not return an object of values';
+  if (typeName(answer) !== 'Object') return 'function did not return an object of values';
+  const names = schema.fields.map(({ name }) => name);
   const read = new Map<string, unknown>();
   for (const [name, value] of Object.entries(answer as object)) {
+    const f = names.indexOf(name);
+    if (f < 0)
+      return `function names an unknown field: ${JSON.stringify(name.slice(0, 64))}${didYouMean(name, names)}`;
     if (value === undefined) continue;
-    const at = schema.fields.findIndex((field) => field.name === name);
-    if (at < 0) return `function names an unknown field: ${JSON.stringify(name.slice(0, 64))}`;
-    if (schema.keyIndexes.includes(at) && value !== values[at])
+    if (schema.keyIndexes.includes(f) && !isSameValue(schema.fields[f]!, value, values[f]!))
       return `function changes the key field "${name}"`;
     read.set(name, value);
   }
   return read;
+}
+
+function isSameValue(field: Field, given: unknown, value: Value): boolean {
+  return unlessRefused(() => fromFieldValue(field, given, false)) === value;
+}
+
+/** The length, in UTF-16 units, to which the message of an error in a custom rule is cut. */
+const MAX_MESSAGE = 200;
+
+function messageOf(error: unknown): string {
+  try {
+    const message = error instanceof Error ? error.message : String(error);
+    return String(message).slice(0, MAX_MESSAGE).toWellFormed();
+  } catch {
+    return 'it threw a value that cannot be converted to text';
+  }
 }

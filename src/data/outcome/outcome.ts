@@ -20,8 +20,8 @@ import { isAbstention } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import { annotateOverride, applyOverride } from './apply-override.js';
 import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';
-import { decideFields, type FieldDecision, type HostRules } from './decide.js';
-import { hostDecider, type ReconcileRules } from './host-rules.js';
+import { decideFields, type FieldDecision } from './decide.js';
+import type { CustomRules } from './host-rules.js';
 import { banksWithVersion, knownRecord, type ReconcileRequest } from './request.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
@@ -156,7 +156,7 @@ export interface Outcome {
  * @category Hosting a bank
  * @stable
  */
-export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRules = {}): Outcome {
+export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules = {}): Outcome {
   const { schema, table, statistics } = request;
   const rows: OutcomeRow[] = [];
   const leaves: (TreeRow & { override?: number })[] = [];
@@ -164,10 +164,6 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   const undecided: UndecidedKey[] = [];
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: request.common.length, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
-  const host: HostRules = {
-    ...(rules.functions && { functions: rules.functions }),
-    ...(rules.decide && { decide: hostDecider(request, rules.decide) }),
-  };
 
   const addRecord = (entry: Entry): void => {
     const { keyDigest, values } = entry;
@@ -182,7 +178,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
-    const ruled = decideRow(request, row, host);
+    const ruled = decideRow(request, row, rules);
     const result = applyOverride(request, row, ruled);
     decisions.set(row, result);
     totals[keyClass]++;
@@ -245,7 +241,7 @@ export function describeOutcome(
   };
 }
 
-function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules): RowDecision {
+function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRules): RowDecision {
   const { classification } = row;
   if (request.closed.has(row)) return { type: 'open' };
   if (classification.exists === false) return { type: 'absent' };
@@ -254,7 +250,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules)
     const winner = versions[classification.winner! - 1];
     return winner ? { type: 'settled', winner } : { type: 'open' };
   }
-  const decision = isOpened(classification) ? decideFields(request, row, versions, host) : null;
+  const decision = isOpened(classification) ? decideFields(request, row, versions, rules) : null;
   return decision ? { type: 'decided', decision } : { type: 'open' };
 }
 

@@ -18,7 +18,12 @@ import { type AsyncRowOptions, loadAsync, numberingRows, type RowOptions, rowLoa
 
 export type { Entry } from './record-store.js';
 
-/** The reason why a dataset could not be built or used. Rows are numbered from 0, in the order given. */
+/**
+ * The `detail` of an error that a dataset throws. Rows are numbered from 0, in the order given.
+ *
+ * @category Errors
+ * @stable
+ */
 export type DatasetError =
   /** Row `row` has the same key as row `earlier`; `key` is its text. */
   | {
@@ -72,8 +77,9 @@ export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
 }
 
 /**
- * A bank's records under a schema. Each key occurs once, and records are sorted by key digest, so their order
- * is the same at every bank.
+ * A bank's records under a schema: validated, immutable, and stored compactly as canonical bytes. Each key occurs
+ * once. Create one with {@link Dataset.fromObjects} or {@link Dataset.fromAsync}, or read a file with
+ * `concordat/sources`.
  *
  * @example
  * ```ts
@@ -90,8 +96,10 @@ export function entryOf(schema: Schema, bytes: Uint8Array): Entry {
  *   { account: 2, balance: '7.00' },
  *   { account: 1, balance: '12.50' },
  * ]);
- * console.log(dataset.size, dataset.entries.map(({ values }) => values[1]).sort()); // 2 [ 1250n, 700n ]
+ * console.log(dataset.size, dataset.toObjects()[0]); // 2 { account: 1n, balance: '12.50' }
  * ```
+ * @category Schemas and rows
+ * @stable
  */
 // biome-ignore lint/suspicious/noExplicitAny: a dataset whose rows are of unknown type must fit every typed schema.
 export class Dataset<S extends Schema = any> {
@@ -102,7 +110,7 @@ export class Dataset<S extends Schema = any> {
   /** @internal The rows of `store` that belong to this dataset, in key-digest order. */
   readonly rows: Uint32Array;
   /**
-   * The origin of a dataset made by `OprfElementCache.withOprfOutputs`, whose digests are OPRF outputs. It is
+   * @internal The origin of a dataset made by `OprfElementCache.withOprfOutputs`, whose digests are OPRF outputs. It is
    * null for a plain dataset.
    */
   readonly oprf: OprfOrigin | null;
@@ -126,7 +134,7 @@ export class Dataset<S extends Schema = any> {
   }
 
   /**
-   * All records, in key-digest order. Records are stored as bytes and converted to objects on first access,
+   * @internal All records, in key-digest order. Records are stored as bytes and converted to objects on first access,
    * which for a million records takes seconds and ten times the memory.
    */
   get entries(): readonly Entry[] {
@@ -134,14 +142,14 @@ export class Dataset<S extends Schema = any> {
     return this.#entries;
   }
 
-  /** Returns the record with this key digest (32 bytes), found by binary search. */
+  /** @internal Returns the record with this key digest (32 bytes), found by binary search. */
   get(keyDigest: Uint8Array): Entry | undefined {
     const row = this.rows[searchKey(this.store, this.rows, keyDigest)];
     return row === undefined ? undefined : this.store.entry(row);
   }
 
   /**
-   * Builds a dataset from the records that `fill` adds. This suits readers that report bad rows themselves:
+   * @internal Builds a dataset from the records that `fill` adds. This suits readers that report bad rows themselves:
    * they may catch what `add` throws and continue without that row. Values are not normalised.
    *
    * @param fill receives three functions. `add` adds a record, given as values in schema order; it throws
@@ -199,7 +207,7 @@ export class Dataset<S extends Schema = any> {
   }
 
   /**
-   * Builds a dataset from records, each given as its values in schema order. Values are not normalised.
+   * @internal Builds a dataset from records, each given as its values in schema order. Values are not normalised.
    * @throws {@link DatasetError} `DATASET_ROW_INVALID` for an invalid value, with the `ValueError` as its
    * cause; `DATASET_DUPLICATE_KEY` if two rows have the same key
    */
@@ -211,30 +219,12 @@ export class Dataset<S extends Schema = any> {
   }
 
   /**
-   * Returns a new dataset with some records added, replaced or removed. Unchanged records are neither copied
+   * @internal Returns a new dataset with some records added, replaced or removed. Unchanged records are neither copied
    * nor hashed again, so the time depends mainly on the number of changes. The two datasets share memory until
    * the new one uses less than half of it. A dataset on disk is first copied into memory.
    *
    * @throws {@link DatasetError} `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY` for the given records, as
    * {@link Dataset.fromRecords} does; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
-   * @example
-   * ```ts
-   * import { Dataset, defineSchema } from 'concordat';
-   *
-   * const schema = defineSchema({
-   *   name: 'accounts',
-   *   version: 1,
-   *   absence: 'abstain',
-   *   key: ['account'],
-   *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
-   * });
-   * const monday = Dataset.fromRecords(schema, [
-   *   [1n, 1250n],
-   *   [2n, 700n],
-   * ]);
-   * const tuesday = monday.update({ records: [[2n, 900n], [3n, 5n]] });
-   * console.log(monday.size, tuesday.size); // 2 3
-   * ```
    */
   update({ records = [], removed = [] }: DatasetChanges): Dataset {
     const { schema, store } = expectPlain(this);
@@ -307,14 +297,14 @@ export class Dataset<S extends Schema = any> {
     rows: Iterable<R> & OnlyFields<R, S, Ignored>,
     options: RowOptions<Ignored> = {},
   ): Dataset<S> {
-    expectKnownOptions(options, { ignore: true });
+    expectKnownOptions(options, { ignore: true, normalise: true });
     if (!hasMethod(rows, Symbol.iterator))
       optionError(
         'rows',
         'is not an iterable: await a promise, and pass an async iterable to Dataset.fromAsync',
       );
     const { add, end } = Dataset.builder(expectSchema(schema));
-    const load = rowLoader(schema, options.ignore, add);
+    const load = rowLoader(schema, options, add);
     for (const row of rows) load(row);
     return end();
   }
@@ -334,11 +324,11 @@ export class Dataset<S extends Schema = any> {
     rows: (AsyncIterable<R> | Iterable<R>) & OnlyFields<R, S, Ignored>,
     options: AsyncRowOptions<Ignored> = {},
   ): Promise<Dataset<S>> {
-    expectKnownOptions(options, { ignore: true, signal: true });
+    expectKnownOptions(options, { ignore: true, normalise: true, signal: true });
     if (!hasMethod(rows, Symbol.asyncIterator) && !hasMethod(rows, Symbol.iterator))
       optionError('rows', 'is neither an async iterable nor an iterable');
     const { add, end } = Dataset.builder(expectSchema(schema));
-    await loadAsync(rows, rowLoader(schema, options.ignore, add), signalOption(options.signal));
+    await loadAsync(rows, rowLoader(schema, options, add), signalOption(options.signal));
     return end();
   }
 

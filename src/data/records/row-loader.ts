@@ -19,6 +19,11 @@ export interface RowOptions<Ignored extends IgnoredProperties = IgnoredPropertie
    * properties, so that a misspelt optional field is read as null.
    */
   readonly ignore?: Ignored;
+  /**
+   * Whether texts go through the `normalise` steps of their fields; true by default. Pass false for rows that the
+   * library returned, because a step such as `dropPrefix` or `replace` can change a value a second time.
+   */
+  readonly normalise?: boolean;
 }
 
 /** The options of `Dataset.fromAsync`. */
@@ -45,14 +50,15 @@ export function numberingRows<R>(add: (row: R) => void): (row: R) => void {
 
 /**
  * Returns a function that checks a row and passes its values, in schema order, to `add`.
- * @throws `OPTION_INVALID` if `ignore` is malformed
+ * @throws `OPTION_INVALID` if an option is malformed
  */
 export function rowLoader(
   schema: Schema,
-  ignore: IgnoredProperties | undefined = [],
+  { ignore = [], normalise = true }: RowOptions,
   add: (values: readonly Value[]) => void,
 ): (row: unknown) => void {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
+  if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
   const { fields } = schema;
   const known = ignore === true ? null : new Set([...fields.map(({ name }) => name), ...ignore]);
   return numberingRows((row) => {
@@ -60,7 +66,7 @@ export function rowLoader(
     if (known)
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
-    add(fields.map((field) => readField(field, row)));
+    add(fields.map((field) => readField(field, row, normalise)));
   });
 }
 

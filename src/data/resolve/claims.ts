@@ -33,11 +33,6 @@ export interface ResolveContext {
    * `authority` uses this.
    */
   readonly withholds?: (bank: number) => boolean;
-  /**
-   * The ascending indexes of the inputs that lack the key, for use by host functions. They make no claim
-   * about any field: they were outvoted if absence is a vote, and abstain otherwise.
-   */
-  readonly lacking?: readonly number[];
 }
 
 /** The result of applying a rule to the claims about one field. */

@@ -4,16 +4,14 @@
  * `data/schema` (its type, JSON form and codec) and dispatch to it in {@link resolveField}.
  */
 
-import type { Field } from '../schema/field.js';
+import type { ResolveRule } from '../schema/field.js';
 import { authority } from './authority.js';
-import { type FieldClaim, type Resolution, type ResolveContext, unresolved } from './claims.js';
-import { type HostFunctions, resolveByHost } from './host.js';
+import type { FieldClaim, Resolution, ResolveContext } from './claims.js';
 import { latest } from './latest.js';
 import { majority } from './majority.js';
 import { median, trimmedMean } from './order-statistics.js';
 
 export type { ClaimError, FieldClaim, Resolution, ResolveContext, Resolver } from './claims.js';
-export type { HostFunctions } from './host.js';
 export { authority, latest, majority, median, trimmedMean };
 
 /** The information, besides the claims, that is needed to resolve the fields of one record. */
@@ -23,35 +21,31 @@ export interface ResolveEnvironment extends Omit<ResolveContext, 'tolerance' | '
    * null if it has none.
    */
   readonly instants: (field: string) => (bank: number) => bigint | null;
-  /** The host's custom rules; see {@link HostFunctions}. */
-  readonly functions?: HostFunctions;
 }
 
 /**
- * Resolves one field with the rule that its schema specifies. Fields are resolved separately, so that two
+ * Resolves one field with the built-in rule that its schema specifies. Fields are resolved separately, so that two
  * banks with different errors in one record do not leave all of it unresolved. The decided record may
  * therefore be one that no bank holds.
  *
- * The field is unresolved if its host function is not registered, throws, or returns an invalid resolution.
  * The caller must check that a decided value is valid for the field.
  *
  * @throws `CLAIM_BANK_TWICE` if a bank claims two values
  */
 export function resolveField(
-  field: Pick<Field, 'resolve' | 'tolerance'>,
+  field: {
+    readonly resolve: Exclude<ResolveRule, { readonly function: string }>;
+    readonly tolerance: bigint | null;
+  },
   claims: readonly FieldClaim[],
   environment: ResolveEnvironment,
 ): Resolution {
   const { resolve, tolerance } = field;
-  const { instants, functions, ...shared } = environment;
+  const { instants, ...shared } = environment;
   const context: ResolveContext = { ...shared, tolerance };
   if (resolve === 'majority') return majority(claims, context);
   if (resolve === 'median') return median(claims, context);
   if (resolve === 'trimmed-mean') return trimmedMean(claims, context);
   if ('latest' in resolve) return latest(claims, { ...context, instants: instants(resolve.latest) });
-  if ('authority' in resolve) return authority(resolve.authority)(claims, context);
-  const rule = functions?.get(resolve.function);
-  return rule
-    ? resolveByHost(resolve.function, rule, claims, context)
-    : unresolved(`no function "${resolve.function}" is registered`);
+  return authority(resolve.authority)(claims, context);
 }

@@ -77,18 +77,21 @@ export type OnlyKnownSettings<F> = F extends { readonly type: infer Type extends
   ? Refuse<`${Exclude<keyof F & string, keyof Extract<FieldDefinition, { readonly type: Type }>>} is not a setting of type ${Type}`>
   : unknown;
 
+// biome-ignore lint/style/noRestrictedGlobals: only the type is used, which cannot read the clock.
+export type Instant = Date;
+
 interface ValueTypes {
   integer: bigint;
   decimal: string;
   string: string;
   date: string;
-  timestamp: Date;
+  timestamp: Instant;
   boolean: boolean;
 }
 
 interface InputTypes extends Omit<ValueTypes, 'integer' | 'timestamp'> {
   integer: bigint | number | string;
-  timestamp: Date | string;
+  timestamp: Instant | string;
 }
 
 type Present<F, Types> = F extends { readonly values: readonly (infer Value)[] }

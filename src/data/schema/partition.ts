@@ -12,11 +12,22 @@ import { buildSchema, type Schema, schemaError } from './schema.js';
  * reconciled.csv, so that a query can select a partition. By default, the partitions are equal ranges of a
  * public hash of the key.
  * @throws `SCHEMA_INVALID` for invalid arguments, or if the schema is already a partition
+ * @example
+ * ```ts
+ * import { Dataset, defineSchema, partition } from 'concordat';
+ *
+ * const fields = { id: { type: 'integer' } } as const;
+ * const schema = defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['id'], fields });
+ * const [low, high] = partition(schema, 2, ['1000']);
+ * console.log(Dataset.fromObjects(low!, [{ id: 999 }]).size, Dataset.fromObjects(high!, [{ id: 1000 }]).size); // 1 1
+ * ```
+ * @category Schemas and rows
+ * @experimental
  */
-export function partition(schema: Schema, k: number, bounds: readonly string[] = []): Schema[] {
+export function partition<S extends Schema>(schema: S, k: number, bounds: readonly string[] = []): S[] {
   if (schema.partition)
     schemaError('partition', 'a partition cannot be divided again: divide the whole table');
-  return allPartitions(buildSchema({ ...schema, partition: { index: 0, count: k, bounds } }));
+  return allPartitions(buildSchema({ ...schema, partition: { index: 0, count: k, bounds } })) as S[];
 }
 
 /**

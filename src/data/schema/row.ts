@@ -4,14 +4,14 @@
  */
 
 import { compareValues } from '../resolve/claims.js';
-import type { Flatten, Refuse } from './definition.js';
+import type { Flatten, Instant, Refuse } from './definition.js';
 import type { Field } from './field.js';
 import type { Schema } from './schema.js';
 import { didYouMean } from './spelling.js';
-import { checkValue, formatValue, readValue, type Value, valueError } from './value.js';
+import { checkValue, formatValue, parseValue, readValue, type Value, valueError } from './value.js';
 
 /** The value of any field of a row. */
-export type FieldValue = bigint | string | boolean | Date | null;
+export type FieldValue = bigint | string | boolean | Instant | null;
 
 /** The types that the compiler knows about a schema. These are the ones of a schema that was read at run time. */
 export interface SchemaTypes {
@@ -43,8 +43,8 @@ export type TypesOf<S extends Schema> = NonNullable<S['~types']>;
  * | `boolean` | `boolean` | the same |
  *
  * An optional field without a value is null. `JSON.stringify` accepts every row that the library returns, and
- * `Dataset.fromObjects` reads that JSON back. A copy such as `{ ...row }` loses the hidden `toJSON` method,
- * without which `JSON.stringify` refuses a bigint.
+ * `Dataset.fromObjects(schema, json, { normalise: false })` reads it back. A copy such as `{ ...row }` loses the
+ * hidden `toJSON` method, without which `JSON.stringify` refuses a bigint.
  *
  * @category Schemas and rows
  * @stable
@@ -173,10 +173,11 @@ export function typeName(value: unknown): string {
 
 /**
  * Converts a property of a row to a value of the core. The caller must still check its bounds with `checkValue`.
+ * @param normalise whether a text first goes through the field's normalisation steps
  * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
  */
-export function fromFieldValue(field: Field, property: unknown): Value {
-  if (typeof property === 'string') return readValue(field, property);
+export function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
+  if (typeof property === 'string') return (normalise ? readValue : parseValue)(field, property);
   if (property === null) return null;
   const { type, name } = field;
   if (type === 'integer' && typeof property === 'bigint') return property;
@@ -188,7 +189,7 @@ export function fromFieldValue(field: Field, property: unknown): Value {
   }
   if (type === 'boolean' && typeof property === 'boolean') return property;
   if (type === 'timestamp' && typeName(property) === 'Date') {
-    const time = (property as Date).getTime();
+    const time = (property as Instant).getTime();
     return Number.isNaN(time) ? valueError(name, 'is an invalid Date') : BigInt(time);
   }
   if (property === undefined && field.optional)
@@ -201,10 +202,10 @@ export function fromFieldValue(field: Field, property: unknown): Value {
  * for those that every object has, such as `constructor`.
  * @throws `ValueError`
  */
-export function readField(field: Field, row: object): Value {
+export function readField(field: Field, row: object, normalise: boolean): Value {
   const { name } = field;
   const isPresent = Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
-  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name]);
+  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name], normalise);
   return field.optional ? null : valueError(name, 'is missing');
 }
 

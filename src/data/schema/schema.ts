@@ -26,7 +26,12 @@ import { columnKey } from './normalise.js';
 import type { SchemaTypes } from './row.js';
 import { validateRow } from './standard-schema.js';
 
-/** The reason why a schema is invalid. `path` locates the problem, for example `fields.balance.scale`. */
+/**
+ * The `detail` of the error for an invalid schema. `path` locates the problem, for example `fields.balance.scale`.
+ *
+ * @category Errors
+ * @stable
+ */
 export type SchemaError = { readonly code: 'SCHEMA_INVALID'; readonly path: string; readonly reason: string };
 
 /** Throws a typed {@link SchemaError}. */

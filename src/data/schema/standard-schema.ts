@@ -17,7 +17,7 @@ export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Resu
   const values: Value[] = [];
   for (const field of schema.fields) {
     const refusal = refusalOf(() => {
-      const value = readField(field, row);
+      const value = readField(field, row, true);
       checkValue(field, value);
       values.push(value);
     });

@@ -1,6 +1,15 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
-import { DAY_MS, formatDay, formatTimestamp, MAX_DAY, MIN_DAY, parseDay, parseTimestamp } from './date.js';
+import {
+  DAY_MS,
+  formatDay,
+  formatTimestamp,
+  MAX_DAY,
+  MIN_DAY,
+  parseDay,
+  parseTimestamp,
+  timeParts,
+} from './date.js';
 import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
 import { composed, normaliseText } from './normalise.js';
@@ -150,6 +159,11 @@ export function readValue(field: Field, text: string): Value {
 
 const quoted = (field: Field, text: string): string => (field.sensitive ? REDACTED : quoteText(text));
 
+const timestampProblem = (text: string): string =>
+  (timeParts(text)?.fraction.length ?? 0) > 3
+    ? 'is finer than a millisecond'
+    : 'is not an ISO 8601 time with a zone';
+
 function readKind(field: Field, text: string): Value {
   switch (field.type) {
     case 'integer':
@@ -172,8 +186,7 @@ function readKind(field: Field, text: string): Value {
       );
     case 'timestamp':
       return (
-        parseTimestamp(text) ??
-        valueError(field.name, `${quoted(field, text)} is not an ISO 8601 time with a zone`)
+        parseTimestamp(text) ?? valueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
       );
     case 'boolean':
       if (/^(true|t|yes|y|1)$/i.test(text)) return true;

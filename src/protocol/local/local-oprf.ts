@@ -19,15 +19,17 @@ const ITEM_BYTES = 32;
  * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. If the budget runs
  * out, the virtual clock jumps to the next budget period.
  *
+ * @param host.pause is awaited before each job; `host.onMessages` is told the number of messages so far, from 0
  * @returns the datasets with their OPRF outputs, and what the evaluation cost
  * @throws `OPTION_INVALID` if a whole period's budget yields no output
  */
-export function evaluateLocally(
+export async function evaluateLocally(
   { manifest, secrets, shares }: Consortium,
   suite: Suite,
   datasets: readonly Dataset[],
-  onProgress?: (text: string) => void,
-): { readonly datasets: Dataset[]; readonly oprf: OprfRecord } {
+  host: { readonly pause: () => Promise<void>; readonly onMessages: (count: number) => void },
+): Promise<{ readonly datasets: Dataset[]; readonly oprf: OprfRecord }> {
+  host.onMessages(0);
   const terms = oprfTermsOf(manifest);
   const caches = datasets.map(() => new OprfElementCache(terms.commitments[0]!));
   const counts = datasets.map((): OprfCountsSource => 'new');
@@ -35,7 +37,7 @@ export function evaluateLocally(
   const missingInputs = () => datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
 
   /** Lets each bank request its inputs at the time `now`, and delivers messages until none is left. */
-  function exchange(wanted: readonly Uint8Array[], now: number): void {
+  async function exchange(wanted: readonly Uint8Array[], now: number): Promise<void> {
     const parties = secrets.map((secret, bank) => ({
       manifest,
       bank,
@@ -48,29 +50,31 @@ export function evaluateLocally(
     );
     const clients = parties.map((party) => new OprfClient(party));
     const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
-    const carryOut = (
+    const carryOut = async (
       bank: number,
       machine: OprfServer | OprfClient,
       effects: readonly OprfEffect[],
-    ): void => {
+    ): Promise<void> => {
       for (const effect of effects) {
-        if (effect.type === 'job')
-          carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
+        if (effect.type === 'job') {
+          await host.pause();
+          await carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
+        }
         if (effect.type === 'persist') counts[bank] = effect.counts;
         if (effect.type === 'send') inFlight.push({ from: bank, to: effect.to, bytes: effect.bytes });
         if (effect.type === 'outputs') store(caches[bank]!, effect);
       }
     };
-    for (const [bank, client] of clients.entries()) carryOut(bank, client, client.request(wanted[bank]!));
+    for (const [bank, client] of clients.entries())
+      await carryOut(bank, client, client.request(wanted[bank]!));
     for (let message = inFlight.shift(); message; message = inFlight.shift()) {
       const { from, to, bytes } = message;
       if (from !== to) {
         volume.bytes += bytes.length;
-        onProgress?.(`requesting OPRF evaluations, ${volume.messages + 1} messages sent`);
-        volume.messages++;
+        host.onMessages(++volume.messages);
       }
       const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-      carryOut(to, machine, machine.receive(from, bytes));
+      await carryOut(to, machine, machine.receive(from, bytes));
     }
   }
 
@@ -78,7 +82,7 @@ export function evaluateLocally(
   const asked = wanted.map(({ length }) => length / ITEM_BYTES);
   let periods = 0;
   for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
-    exchange(wanted, now);
+    await exchange(wanted, now);
     const left = missingInputs();
     if (periods > 0 && totalLength(left) === totalLength(wanted))
       optionError('oprfBudget', 'is too small to obtain any OPRF output');

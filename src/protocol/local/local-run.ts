@@ -6,12 +6,20 @@
 // files of this folder.
 import { decode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { nextTurn } from '../../data/records/row-loader.js';
 import { Bank } from '../bank.js';
 import { countingSuite, type SignatureCounts } from '../signing/counting-suite.js';
 import type { Input, Output } from '../wire/effects.js';
 import { messageCodec, messageTypeOf } from '../wire/message-codec.js';
 import { INCARNATION_LENGTH } from '../wire/statements.js';
-import { type Consortium, createConsortium, freshBytes, freshKeys } from './consortium.js';
+import {
+  type BankKeys,
+  type Consortium,
+  createConsortium,
+  drawKeys,
+  freshBytes,
+  freshKeys,
+} from './consortium.js';
 import {
   beginRecord,
   countsAsDelay,
@@ -49,38 +57,96 @@ const DRAIN_DELTAS = 4;
 /** The number of deliveries between two reports of progress. */
 export const PROGRESS_EVERY = 25;
 
+/** The wall-clock milliseconds of work after which a run returns to the event loop. */
+const TURN_MS = 25;
+
+/**
+ * The state of a run of `reconcile`, as `onProgress` receives it.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export interface ReconcileProgress {
+  /**
+   * The current stage. Stages come in this order:
+   * - `setup`: the keys and the manifest are created.
+   * - `oprf`: banks obtain blinded digests of their records, only under the `private` profile.
+   * - `agreement`: banks compare their datasets, and agree on the differences.
+   * - `result`: banks compute the result and sign it.
+   * - `sealed`: every bank has the seal.
+   */
+  readonly stage: 'setup' | 'oprf' | 'agreement' | 'result' | 'sealed';
+  /** The number of banks. */
+  readonly banks: number;
+  /** The number of messages delivered so far. The `oprf` stage has a count of its own. */
+  readonly messages: number;
+}
+
+/** The ways in which a caller observes and stops a run. None of them changes its result. */
+export interface RunControl {
+  /** Returns wall-clock milliseconds, to measure proofs and to pace the returns to the event loop. */
+  readonly clock: () => number;
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((progress: ReconcileProgress) => void) | undefined;
+}
+
+/** Returns a function to await between steps. It lets the event loop run now and then, and throws once aborted. */
+function pacer({ clock, signal }: RunControl): () => Promise<void> {
+  let resumedAt = clock();
+  return async () => {
+    if (clock() - resumedAt >= TURN_MS) {
+      await nextTurn();
+      resumedAt = clock();
+    }
+    signal?.throwIfAborted();
+  };
+}
+
 /**
  * Runs one epoch to its seal, or to the time limit if the banks cannot agree.
- * @param clock wall-clock milliseconds, used only to measure proofs
- * @throws `OPTION_INVALID`, and whatever `setup.rules.reconcile` throws
+ * @throws `OPTION_INVALID`, the reason of the signal, and whatever `setup.rules.reconcile` throws
  */
-export function runLocally(
+export async function runLocally(
   setup: DryRunSetup,
   banks: readonly BankDataset[],
-  clock: () => number,
-): { readonly consortium: Consortium; readonly record: EpochRecord } {
-  const { schema, faults, prover, onProgress } = setup;
-  onProgress?.(`setting up ${banks.length} banks`);
+  control: RunControl,
+): Promise<{ readonly consortium: Consortium; readonly record: EpochRecord }> {
+  const { schema, faults, prover } = setup;
+  const pause = pacer(control);
+  const report = (stage: ReconcileProgress['stage'], messages: number): void =>
+    control.onProgress?.({ stage, banks: banks.length, messages });
+  report('setup', 0);
   const random = new Random(setup.seed ?? freshBytes());
   const suite = memoisedSuite(setup.suite);
-  const proofs = prover && { prover, clock, onProgress };
+  const proofs = prover && { prover, clock: control.clock, onProgress: setup.onProgress };
+  const founding = random.fork('consortium');
+  const keys: BankKeys[] = [];
+  for (const { id } of banks) {
+    await pause();
+    // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
+    keys.push(
+      setup.seed === null ? freshKeys(suite.bls) : drawKeys(suite.bls, founding.fork(`mnemonic/${id}`)),
+    );
+  }
   const consortium = createConsortium({
     name: schema.name,
     ids: banks.map(({ id }) => id),
     faults,
     schema,
     suite,
-    random: random.fork('consortium'),
+    random: founding,
     parameters: { delta: LOCAL_NETWORK.deltaMs, ...setup.manifestParameters },
-    // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
-    keys: setup.seed === null ? banks.map(() => freshKeys(suite.bls)) : undefined,
+    keys,
     oprf: setup.oprfLimits,
     proofs: proofs && dryRunProofTerms(proofs, schema, LOCAL_NETWORK.deltaMs),
   });
   const { manifest, secrets } = consortium;
   const plain = banks.map(({ dataset }) => dataset);
   const inputs = setup.oprfLimits
-    ? evaluateLocally(consortium, setup.suite, plain, onProgress)
+    ? await evaluateLocally(consortium, setup.suite, plain, {
+        pause,
+        onMessages: (count) => count % PROGRESS_EVERY === 0 && report('oprf', count),
+      })
     : { datasets: plain };
   const work = banks.map((): SignatureCounts => ({ signatures: 0, verifications: 0 }));
   const incarnations = random.fork('lives');
@@ -101,14 +167,20 @@ export function runLocally(
     random: random.fork('network'),
     reconcile: reconcileFunctionOf(setup.rules),
     proofHost: new ProofHost(manifest, proofs, random.fork('proofs')),
-    onProgress,
+    pause,
+    report,
   });
   const isSealed = () => running.finished.size === banks.length;
-  onProgress?.('epoch 1 of 1');
+  report('agreement', 0);
   scheduler.start(inputs.datasets);
-  scheduler.run(TIME_LIMIT_DELTAS * (LOCAL_NETWORK.deltaMs + (manifest.proofs?.provingTime ?? 0)), isSealed);
+  await scheduler.run(
+    TIME_LIMIT_DELTAS * (LOCAL_NETWORK.deltaMs + (manifest.proofs?.provingTime ?? 0)),
+    isSealed,
+  );
   const tookMs = scheduler.now;
-  scheduler.run(tookMs + DRAIN_DELTAS * LOCAL_NETWORK.deltaMs);
+  await scheduler.run(tookMs + DRAIN_DELTAS * LOCAL_NETWORK.deltaMs);
+  if (isSealed()) report('sealed', scheduler.delivered);
+  control.signal?.throwIfAborted();
   const record = endRecord(running, {
     complete: isSealed(),
     tookMs,
@@ -127,7 +199,8 @@ interface SchedulerOptions {
   readonly random: Random;
   readonly reconcile: Reconcile;
   readonly proofHost: ProofHost;
-  readonly onProgress: ((text: string) => void) | undefined;
+  readonly pause: () => Promise<void>;
+  readonly report: (stage: ReconcileProgress['stage'], messages: number) => void;
 }
 
 /** An input that waits in the queue for its time. */
@@ -143,6 +216,8 @@ class Scheduler {
   readonly meter: TrafficMeter;
   /** Virtual milliseconds since the start. */
   now = 0;
+  /** The number of messages delivered. */
+  delivered = 0;
   readonly #queue = new EventQueue<PendingInput>();
   /** The current event of each timer, by bank and timer id. A queued timer that is not here was replaced or cancelled. */
   readonly #timers: Map<string, PendingInput>[];
@@ -151,7 +226,7 @@ class Scheduler {
   /** The longest chain of messages that has reached each bank. */
   readonly #delays: number[];
   readonly #codec: ReturnType<typeof messageCodec>;
-  #delivered = 0;
+  #stage: 'agreement' | 'result' = 'agreement';
 
   constructor(private readonly options: SchedulerOptions) {
     const { banks } = options;
@@ -168,7 +243,7 @@ class Scheduler {
   }
 
   /** Handles inputs until `isDone` holds, the queue is empty, or the next input is later than `untilMs`. */
-  run(untilMs: number, isDone = () => false): void {
+  async run(untilMs: number, isDone = () => false): Promise<void> {
     for (
       let at = this.#queue.nextAt;
       at !== undefined && at <= untilMs && !isDone();
@@ -177,6 +252,7 @@ class Scheduler {
       const event = this.#queue.take()!;
       const { bank, input, delays = 0 } = event;
       if (input.type === 'timer' && this.#timers[bank]!.get(input.id) !== event) continue;
+      await this.options.pause();
       this.now = at;
       if (input.type === 'message') this.#recordDelivery(input.from, bank, input.bytes, delays);
       this.#step(bank, input);
@@ -190,6 +266,10 @@ class Scheduler {
     const timers: { readonly input: Input; readonly after: number | null }[] = [];
     const answer = (output: Output): void => {
       recordOutput(running, { bank, isHonest: true, delays: this.#delays[bank]! }, output);
+      if (output.type === 'agreed' && this.#stage === 'agreement') {
+        this.#stage = 'result';
+        this.options.report(this.#stage, this.delivered);
+      }
       if (output.type === 'reconcile')
         inputs.push({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
       if (output.type === 'prove' || output.type === 'verify') {
@@ -235,12 +315,11 @@ class Scheduler {
   }
 
   #recordDelivery(from: number, to: number, bytes: Uint8Array, delays: number): void {
-    const { running, onProgress } = this.options;
+    const { running, report } = this.options;
     this.meter.received(to, bytes.length);
     this.#delays[to] = Math.max(this.#delays[to]!, delays);
     const proposes = ['draft', 'proposal', 'reproposal'].includes(messageTypeOf(bytes));
     recordDelivery(running, { from, isToHonest: true }, proposes ? decode(this.#codec, bytes) : null);
-    if (++this.#delivered % PROGRESS_EVERY === 0)
-      onProgress?.(`epoch 1 of 1, ${this.#delivered} messages delivered`);
+    if (++this.delivered % PROGRESS_EVERY === 0) report(this.#stage, this.delivered);
   }
 }

@@ -2,6 +2,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
+import { isRowObject } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
   defaultStatistics,
@@ -19,7 +20,7 @@ import type { OprfLimits } from '../oprf/terms.js';
 import { loadSuite } from '../signing/load-suite.js';
 import type { Suite } from '../signing/suite.js';
 import type { DryRunProver } from './proof-host.js';
-import { describeRules, expectFunctions, type ResultRules, resultRulesOf } from './result-rules.js';
+import { describeRules, expectRules, type ResultRules, resultRulesOf } from './result-rules.js';
 
 /** The privacy profile of a dry run, and its OPRF limits under `private`. */
 export interface ProfileOptions {
@@ -144,6 +145,8 @@ export async function setUpReconcile(
   options: ReconcileOptions,
 ): Promise<DryRunSetup & { readonly banks: readonly BankDataset[] }> {
   const { schema, datasets = {}, seed = null, reportOf = null } = options;
+  if (!Array.isArray(datasets) && !isRowObject(datasets))
+    optionError('datasets', 'is neither an object of datasets by bank nor a list');
   const banks: readonly BankDataset[] = Array.isArray(datasets)
     ? [...datasets]
     : Object.entries(datasets as Record<string, Dataset>).map(([id, dataset]) => ({ id, dataset }));
@@ -155,13 +158,19 @@ export async function setUpReconcile(
     if (!(dataset instanceof Dataset))
       optionError('datasets', `has "${id}", which is not a Dataset; Dataset.fromObjects creates one`);
     if (toHex(dataset.schema.digest) !== toHex(schema.digest))
-      optionError('datasets', `has "${id}" under another schema`);
+      optionError(
+        'datasets',
+        `has "${id}" under another schema: ${describeSchema(dataset.schema)}, not ${describeSchema(schema)}`,
+      );
   }
-  expectFunctions(schema, options.functions);
+  expectRules(schema, options);
   if (reportOf !== null) bankIndexOf(banks, reportOf, 'reportOf');
   const epochs = [banks.map(({ dataset }) => dataset)];
   return { ...(await setUpDryRun(options, { schema, faults, seed, epochs })), banks, reportOf };
 }
+
+const describeSchema = ({ name, version, digest }: Schema): string =>
+  `${name} version ${version} (${toHex(digest).slice(0, 8)})`;
 
 /**
  * Returns the index of the bank that an option names.

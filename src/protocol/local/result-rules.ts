@@ -1,9 +1,10 @@
 import { optionError } from '../../data/option-error.js';
-import type { DecideKey } from '../../data/outcome/host-rules.js';
+import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import type { Resolver } from '../../data/resolve/resolve.js';
+import { isRowObject } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { didYouMean } from '../../data/schema/spelling.js';
 
 /** Computes the result of an epoch from its agreed inputs. */
 export type Reconcile = (request: ReconcileRequest) => Outcome;
@@ -16,17 +17,7 @@ export type Reconcile = (request: ReconcileRequest) => Outcome;
  * the same at every bank. Otherwise termination is lost, but never agreement: executors compute different
  * results, and nothing is sealed unless 2f + 1 of them agree.
  */
-export interface ResultRules {
-  /**
-   * The rule for each field whose schema says `{ "function": NAME }`, by that name. If a rule throws or
-   * returns an invalid resolution, its field stays unresolved.
-   */
-  readonly functions?: Readonly<Record<string, Resolver>>;
-  /**
-   * A function that is consulted first for every disputed key. It cannot change unanimous, settled or
-   * unvouched keys.
-   */
-  readonly decide?: DecideKey;
+export interface ResultRules extends CustomRules {
   /**
    * A function that computes the whole result. It replaces the built-in rules, and cannot be combined with
    * `functions` or `decide`.
@@ -48,10 +39,7 @@ export function reconcileFunctionOf({ functions, decide, reconcile }: ResultRule
       if (rule) optionError(option, 'has no effect beside reconcile, which computes the whole result');
     return reconcile;
   }
-  const rules = {
-    ...(functions && { functions: new Map(Object.entries(functions)) }),
-    ...(decide && { decide }),
-  };
+  const rules = { ...(functions && { functions }), ...(decide && { decide }) };
   return (request) => reconcileOutcome(request, rules);
 }
 
@@ -72,14 +60,19 @@ export function describeRules(rules: ResultRules): Readonly<Record<string, strin
 }
 
 /**
- * Refuses a function that no field of the schema names. It would have no effect, so its name is probably
- * misspelt.
+ * Refuses a rule that is not a function, and a function that no field of the schema names. The latter would have
+ * no effect, so its name is probably misspelt.
  * @throws `OPTION_INVALID`
  */
-export function expectFunctions(schema: Schema, functions: ResultRules['functions'] = {}): void {
+export function expectRules(schema: Schema, { functions = {}, decide }: CustomRules): void {
+  if (decide !== undefined && typeof decide !== 'function') optionError('decide', 'is not a function');
+  if (!isRowObject(functions)) optionError('functions', 'is not an object of functions by name');
   const named = schema.fields.flatMap(({ resolve }) =>
     typeof resolve === 'object' && 'function' in resolve ? [resolve.function] : [],
   );
-  for (const name of Object.keys(functions))
-    if (!named.includes(name)) optionError('functions', `has "${name}", which no field of the schema names`);
+  for (const [name, rule] of Object.entries(functions)) {
+    if (!named.includes(name))
+      optionError('functions', `has "${name}", which no field of the schema names${didYouMean(name, named)}`);
+    if (typeof rule !== 'function') optionError('functions', `has "${name}", which is not a function`);
+  }
 }

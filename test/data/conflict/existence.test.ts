@@ -122,8 +122,8 @@ describe('where absence is a vote, existence', () => {
     const asked: string[] = [];
     const request = requestOf(VOTE, 2, copiesOf(SEVEN), { opened });
     reconcileOutcome(request, {
-      decide: ({ versions, lacking }) => {
-        asked.push(`${versions[0]!.values[0]}: ${lacking.join(' ')}`);
+      decide: ({ key, lacking }) => {
+        asked.push(`${Object.values(key)}: ${lacking.join(' ')}`);
         return undefined;
       },
     });
@@ -161,18 +161,10 @@ describe('who lacks the key', () => {
       fields: { id: { type: 'integer' }, qty: { type: 'integer', resolve: { function: 'mine' } } },
     });
     const copies: Value[][][] = [[[1n, 1n]], [[1n, 2n]], [[1n, 3n]], []];
-    const lacking: (readonly number[] | undefined)[] = [];
+    const lacking: (readonly string[])[] = [];
     reconcileOutcome(requestOf(schema, 1, copies, { opened }), {
-      functions: new Map([
-        [
-          'mine',
-          (_, context) => {
-            lacking.push(context.lacking);
-            return { state: 'unresolved', reason: 'told' };
-          },
-        ],
-      ]),
+      functions: { mine: (dispute) => void lacking.push(dispute.lacking) },
     });
-    expect(lacking).toEqual([[3]]);
+    expect(lacking).toEqual([['bank-3']]);
   });
 });

@@ -1,5 +1,5 @@
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
-import type { DecideKey } from '../../../src/data/outcome/host-rules.js';
+import type { KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
@@ -48,7 +48,7 @@ export const requestFor = (
 
 export const split = [row('Ada', 100n), row('Ada', 103n, 'high', 'b1'), row('Eve', 300n, null, 'b2'), null];
 
-export const decide = (given: DecideKey, request = requestFor(split)): Outcome =>
+export const decide = (given: KeyRule, request = requestFor(split)): Outcome =>
   reconcileOutcome(request, { decide: given });
 
 export const valuesOf = (outcome: Outcome) => outcome.rows[0]?.values;

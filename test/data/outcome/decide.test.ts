@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decideFields } from '../../../src/data/outcome/decide.js';
-import type { DecideKey, DisputedKey } from '../../../src/data/outcome/host-rules.js';
+import type { DisputedKey, KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import {
@@ -126,6 +126,7 @@ describe('a function of the host over disputed keys', () => {
   it('is asked once a key, with opened versions, their holders, who is withheld, and statistics', () => {
     const asked: DisputedKey[] = [];
     const statistics = { banks: ['bank-0'], totals: [1n, -2n, 4n], each: [[1n, -2n, 4n]] };
+    const amount = { count: '1', sum: '-0.02', sumOfSquares: '0.0004' };
     const request = { ...requestFor(split, { opened: (_, version) => version !== 2 }), statistics };
     decide((key) => {
       asked.push(key);
@@ -133,21 +134,23 @@ describe('a function of the host over disputed keys', () => {
     }, request);
     expect(asked).toHaveLength(1);
     const [key] = asked;
-    expect(key).toMatchObject({
+    expect(key).toEqual({
       faults: 1,
+      key: { id: 1n },
       versions: [
-        { values: split[0], banks: ['bank-0'] },
-        { values: split[2], banks: ['bank-2'] },
+        { row: { id: 1n, owner: 'Ada', amount: '1.00', rating: null, note: null }, banks: ['bank-0'] },
+        { row: { id: 1n, owner: 'Eve', amount: '3.00', rating: null, note: 'b2' }, banks: ['bank-2'] },
       ],
+      sorted: { id: [1n, 1n], owner: ['Ada', 'Eve'], amount: ['1.00', '3.00'], rating: [], note: ['b2'] },
       withheld: ['bank-1'],
-      statistics,
+      lacking: ['bank-3'],
+      statistics: { banks: ['bank-0'], totals: { amount }, each: [{ amount }] },
     });
-    expect(toHex(key!.schema.digest)).toBe(toHex(schema.digest));
   });
 
   it('is asked about disputed keys only, and never about closed ones or those of which nothing is open', () => {
     let asked = 0;
-    const unasked: DecideKey = () => {
+    const unasked: KeyRule = () => {
       asked++;
       return undefined;
     };
@@ -194,7 +197,7 @@ describe('a function of the host over disputed keys', () => {
   });
 
   it('may decide for a value that nobody claims, and counts who is within tolerance of it', () => {
-    const outcome = decide(() => ({ amount: 105n, owner: 'nobody' }));
+    const outcome = decide(() => ({ amount: '1.05', owner: 'nobody' }));
     expect(valuesOf(outcome)!.slice(1, 3)).toEqual(['nobody', 105n]);
     const amount = outcome.explanations.find(({ field }) => field === 'amount');
     expect(amount).toMatchObject({ supporters: ['bank-0', 'bank-1'], dissenters: ['bank-2'] });
@@ -218,28 +221,28 @@ describe('a function of the host over disputed keys', () => {
 
   it('leaves a field unresolved with a value that is not its own, and the others decided', () => {
     const cases: [Record<string, unknown>, string, RegExp][] = [
-      [{ amount: '1.05' }, 'amount', /^decided by function, but "amount" is not a bigint$/],
-      [{ amount: 105 }, 'amount', /is not a bigint/],
+      [{ amount: 105n }, 'amount', /^decided by function, but "amount" is of type bigint: give text/],
+      [{ amount: 105 }, 'amount', /is of type number/],
       [{ amount: null }, 'amount', /is absent and not optional/],
-      [{ amount: 1n << 600n }, 'amount', /is out of range/],
+      [{ amount: '9'.repeat(200) }, 'amount', /is out of range/],
       [{ owner: '' }, 'owner', /is empty/],
       [{ owner: 'far too long a name' }, 'owner', /is longer than 12 bytes/],
       [{ owner: 'e\u0301' }, 'owner', /is not in Unicode form C/],
-      [{ owner: ['Ada'] }, 'owner', /is not a string/],
+      [{ owner: ['Ada'] }, 'owner', /: give text$/],
       [{ rating: 'middling' }, 'rating', /is none of/],
-      [{ note: Symbol('b1') }, 'note', /is not a string/],
-      [{ note: { toString: () => 'b1' } }, 'note', /is not a string/],
+      [{ note: Symbol('b1') }, 'note', /: give text$/],
+      [{ note: { toString: () => 'b1' } }, 'note', /: give text$/],
     ];
     for (const [answer, field, reason] of cases) {
-      const good = { owner: 'Eve', amount: 1n, rating: 'low', note: 'x' };
-      const outcome = decide(() => ({ ...good, ...answer }) as ReturnType<DecideKey>);
+      const good = { owner: 'Eve', amount: '0.01', rating: 'low', note: 'x' };
+      const outcome = decide(() => ({ ...good, ...answer }) as ReturnType<KeyRule>);
       expect(Object.keys(reasonsOf(outcome))).toEqual([field]);
       expect(reasonsOf(outcome)[field]).toMatch(reason);
       expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 1 });
     }
   });
 
-  const refused = (given: DecideKey, reason: string) => {
+  const refused = (given: KeyRule, reason: string) => {
     const outcome = decide(given);
     expect(valuesOf(outcome)).toEqual([1n, undefined, undefined, undefined, undefined]);
     expect(reasonsOf(outcome)).toEqual(Object.fromEntries(OUTSIDE_KEY.map((field) => [field, reason])));
@@ -249,25 +252,22 @@ describe('a function of the host over disputed keys', () => {
   it('decides nothing of a key that it renames', () => {
     refused(() => ({ id: 2n, owner: 'Eve' }), 'function changes the key field "id"');
     refused(() => ({ owner: 'Eve', id: null }), 'function changes the key field "id"');
-    refused(() => ({ id: 1 as unknown as bigint }), 'function changes the key field "id"');
+    refused(() => ({ id: 1.5 }), 'function changes the key field "id"');
   });
 
   it('decides nothing when it names a field the schema lacks: a slip would leave the true one to a rule', () => {
-    refused(() => ({ ownr: 'Eve' }), 'function names an unknown field: "ownr"');
+    refused(() => ({ ownr: 'Eve' }), 'function names an unknown field: "ownr"; did you mean "owner"?');
     refused(() => JSON.parse('{"__proto__":"x"}'), 'function names an unknown field: "__proto__"');
     refused(() => ({ ['x'.repeat(9999)]: 'Eve' }), `function names an unknown field: "${'x'.repeat(64)}"`);
   });
 
   it('decides nothing when what it returns is no object of values, such as a promise', () => {
     for (const answer of [null, 1n, 'owner', true, ['Eve'], new Map([['owner', 'Eve']]), Promise.resolve({})])
-      refused(
-        () => answer as unknown as ReturnType<DecideKey>,
-        'function did not return an object of values',
-      );
+      refused(() => answer as unknown as ReturnType<KeyRule>, 'function did not return an object of values');
   });
 
   it('decides nothing of the key it throws about, and the reason is what it says', () => {
-    const throwing = (error: unknown): DecideKey => {
+    const throwing = (error: unknown): KeyRule => {
       return () => {
         throw error;
       };
@@ -301,9 +301,9 @@ describe('a function of the host over disputed keys', () => {
     const second: Row[] = split.map((one) => (one ? [2n, ...one.slice(1)] : [3n, 'Zoe', 1n, null, null]));
     const tables = split.map((one, i) => [...(one ? [one] : []), second[i]!]);
     const outcome = decide(
-      ({ versions }) => {
-        if (versions[0]!.values[0] === 1n) throw new Error('not this one');
-        return { owner: 'Eve', amount: 1n, rating: null, note: null };
+      ({ key }) => {
+        if (key.id === 1n) throw new Error('not this one');
+        return { owner: 'Eve', amount: '0.01', rating: null, note: null };
       },
       requestOf(schema, 1, tables, { opened: () => true }),
     );
@@ -320,34 +320,20 @@ describe('a function of the host over disputed keys', () => {
     const attempts: ((key: Mutable<DisputedKey>) => unknown)[] = [
       (key) => key.versions.pop(),
       (key) => {
-        key.versions[0]!.values[1] = 'Eve';
+        key.versions[0]!.row.owner = 'Eve';
       },
       (key) => key.versions[0]!.banks.push('bank-9'),
       (key) => {
         key.faults = 0;
       },
       (key) => key.withheld.push('bank-0'),
-      (key) => key.schema.fields.reverse(),
-      (key) => key.statistics!.totals.push(1n),
-      (key) => {
-        key.statistics!.each![0]![0] = 9n;
-      },
+      (key) => key.statistics!.banks.push('bank-9'),
     ];
     for (const attempt of attempts) {
-      const outcome = decide((key) => {
-        attempt(key as unknown as Mutable<DisputedKey>);
-        return undefined;
-      }, request);
-      expect(reasonsOf(outcome).owner).toMatch(/^function failed: /);
-      expect(reconcileOutcome(request)).toEqual(untouched);
+      const outcome = decide((key) => void attempt(key as unknown as Mutable<DisputedKey>), request);
+      expect(outcome).toEqual(untouched);
     }
-    decide((key) => {
-      key.schema.digest.fill(0);
-      (key.schema.fields[1]!.columns as string[]).push('eigner');
-      return undefined;
-    }, request);
-    expect(reconcileOutcome(request)).toEqual(untouched);
-    expect(toHex(schema.digest)).not.toBe('0'.repeat(64));
+    expect(statistics.banks).toEqual(['bank-0']);
   });
 
   it('changes the root with what it decides, and only with that', () => {

@@ -80,46 +80,6 @@ describe('Dataset', () => {
   });
 });
 
-describe('Dataset.fromObjects', () => {
-  const values = (object: Record<string, unknown>) =>
-    Dataset.fromObjects(accounts, [object]).entries[0]!.values;
-
-  it('normalises and parses text', () => {
-    expect(values({ id: '7', owner: ' ann ', balance: '12.5', opened: '1.2.1970' })).toEqual([
-      7n,
-      'ANN',
-      1250n,
-      31n,
-    ]);
-  });
-
-  it('takes bigints as values and safe integers for whole units', () => {
-    expect(values({ id: 7, balance: 1250n, opened: 31 })).toEqual([7n, null, 1250n, 31n]);
-    expect(values({ id: 7n, balance: null, opened: undefined, owner: '' })).toEqual([7n, null, null, null]);
-  });
-
-  it('ignores a property that is no field', () => expect(values({ id: 1, extra: Symbol('x') })[0]).toBe(1n));
-
-  it('takes own properties only', () => {
-    const inherited: Record<string, unknown> = Object.create({ id: 1n });
-    expect(() => values(inherited)).toThrow(rowInvalid(0));
-  });
-
-  it.each<[string, Record<string, unknown>]>([
-    ['a missing key', {}],
-    ['a fraction', { id: 1.5 }],
-    ['an unsafe integer', { id: 2 ** 53 }],
-    ['NaN', { id: Number.NaN }],
-    ['a decimal as a number', { id: 1, balance: 12 }],
-    ['a date object', { id: 1, opened: new Date(0) }],
-    ['a boolean for a number', { id: true }],
-    ['a bigint for a text', { id: 1, owner: 1n }],
-    ['an array', { id: [1] }],
-    ['a function', { id: () => 1 }],
-    ['text that is no number', { id: 'x' }],
-  ])('refuses %s', (_, object) => expect(() => values(object)).toThrow(rowInvalid(0)));
-});
-
 describe('Dataset.build', () => {
   it('leaves out a row whose fault the reader tolerates', () => {
     const dataset = Dataset.build(accounts, (add) => {

@@ -6,8 +6,10 @@ import {
   Dataset,
   defineSchema,
   parseSchema,
+  partition,
   type Row,
   type RowInput,
+  reconcile,
   type Schema,
 } from '../../../src/index.js';
 
@@ -146,4 +148,52 @@ export function inexactValuesDoNotCompile(cursor: AsyncIterable<Account>) {
   Dataset.fromObjects(schema, [{ id: 1, balance: null }]);
   // @ts-expect-error an async iterable needs fromAsync
   Dataset.fromObjects(schema, cursor);
+}
+
+export async function resultsAreTyped(dataset: Dataset<Accounts>, fromFile: Dataset) {
+  const { rows, partialRows, breaks } = await reconcile({
+    schema,
+    datasets: { north: dataset, south: fromFile },
+    onProgress: ({ stage }) =>
+      expectTypeOf(stage).toExtend<'setup' | 'oprf' | 'agreement' | 'result' | 'sealed'>(),
+    functions: {
+      prudent: ({ sorted }) => {
+        expectTypeOf(sorted).toEqualTypeOf<readonly string[]>();
+        return sorted[0];
+      },
+    },
+    decide: ({ key, versions, sorted }) => {
+      expectTypeOf(key).toEqualTypeOf<{ id: bigint }>();
+      expectTypeOf(versions[0]!.row).toEqualTypeOf<Row<Accounts>>();
+      return { seen: sorted.seen.at(-1) };
+    },
+  });
+  expectTypeOf(rows).toEqualTypeOf<Row<Accounts>[]>();
+  expectTypeOf(partialRows[0]!.id).toEqualTypeOf<bigint>();
+  expectTypeOf(partialRows[0]!.balance).toEqualTypeOf<string | undefined>();
+  for (const each of breaks) {
+    expectTypeOf(each.key).toEqualTypeOf<{ id: bigint } | null>();
+    if (each.field === 'seen') expectTypeOf(each.agreed).toEqualTypeOf<Date | null | undefined>();
+    if (each.field === null) expectTypeOf(each.sides[0]!.value).toEqualTypeOf<Row<Accounts> | undefined>();
+  }
+  await reconcile({ schema: parseSchema(42), datasets: { north: dataset } });
+  expectTypeOf(partition(schema, 2)).toEqualTypeOf<Accounts[]>();
+}
+
+export async function wrongOptionsDoNotCompile(datasets: Record<string, Dataset<Accounts>>) {
+  const other = defineSchema({ ...head, key: ['id'], fields: { id: { type: 'string' } } });
+  // @ts-expect-error a dataset of another schema
+  await reconcile({ schema, datasets: { north: Dataset.fromObjects(other, []) } });
+  // @ts-expect-error rows without a dataset
+  await reconcile({ schema, datasets: { north: [{ id: 1, balance: '1' }] } });
+  // @ts-expect-error a misspelt option
+  await reconcile({ schema, datasets, fault: 1 });
+  // @ts-expect-error the schema names no such function
+  await reconcile({ schema, datasets, functions: { prudnet: () => '1' } });
+  // @ts-expect-error a rule returns a value of another type
+  await reconcile({ schema, datasets, functions: { prudent: () => 1n } });
+  // @ts-expect-error a rule decides a misspelt field
+  await reconcile({ schema, datasets, decide: () => ({ blance: '1' }) });
+  // @ts-expect-error a rule must be synchronous
+  await reconcile({ schema, datasets, decide: async () => ({ balance: '1' }) });
 }

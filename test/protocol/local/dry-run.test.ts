@@ -22,17 +22,15 @@ const keysOf = ({ banks }: Manifest): string[] =>
   banks.flatMap(({ bls, identity, vrf, x25519 }) => [bls, identity, vrf, x25519]);
 
 describe('reconcile', () => {
-  it('draws keys that no other run has, and says that no seed repeats it', async () => {
+  it('draws keys that no other run has', async () => {
     const seeded = await Promise.all([1, 0].map((seed) => reconcile({ schema, datasets, seed })));
     const drawn = [await reconcile({ schema, datasets }), await reconcile({ schema, datasets })];
     const known = new Set(seeded.flatMap(({ manifest }) => keysOf(manifest)));
     const keys = drawn.flatMap(({ manifest }) => keysOf(manifest));
     expect(new Set(keys).size).toBe(2 * 4 * 4);
     for (const key of keys) expect(known.has(key)).toBe(false);
-    for (const { report, rows, seal } of drawn) {
-      expect(report).toMatchObject({ seed: null, agreement: true });
-      expect(report.parameters.seed).toBe('random');
-      expect(rows[0]?.values).toEqual([1n, 1250n]);
+    for (const { agreement, rows, seal } of drawn) {
+      expect([agreement, rows]).toEqual([true, [{ account: 1n, balance: '12.50' }]]);
       expect(seal).not.toBeNull();
     }
     const ofConsortium = [...seeded, ...drawn].map(({ manifest }) => manifest.consortiumId);
@@ -44,7 +42,6 @@ describe('reconcile', () => {
       await reconcile({ schema, datasets, seed: 1 }),
       await reconcile({ schema, datasets, seed: 1 }),
     ];
-    expect(once.report.seed).toBe(1);
     expect(again.manifest).toEqual(once.manifest);
     expect(again.seal).toEqual(once.seal);
     for (const seed of [-1, 0.5, Number.NaN])

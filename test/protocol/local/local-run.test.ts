@@ -6,7 +6,7 @@ import { type ReconcileOptions, setUpReconcile } from '../../../src/protocol/loc
 import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { reconcile, runConsortium, simulateDatasets } from '../../sim/remembered.js';
+import { dryRun, runConsortium, simulateDatasets } from '../../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -37,7 +37,7 @@ function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unkn
 
 async function runBoth(options: Partial<ReconcileOptions>) {
   const all = { schema, datasets: datasetsOf(4), seed: 1, ...options };
-  const local = await reconcile(all);
+  const local = await dryRun(all);
   const simulated = await simulateDatasets({ ...all, baseline: false });
   expect(comparable(local)).toEqual(comparable(simulated));
   return { local, simulated };
@@ -66,7 +66,7 @@ describe('a local run', () => {
       return (request) => ({ ...reconcileFunctionOf({})(request), root: new Uint8Array(32).fill(calls++) });
     };
     const options = { schema, datasets: datasetsOf(4), seed: 1 };
-    const local = await reconcile({ ...options, reconcile: differentEachTime() });
+    const local = await dryRun({ ...options, reconcile: differentEachTime() });
     const simulated = await simulateDatasets({ ...options, reconcile: differentEachTime(), baseline: false });
     expect([local.report.agreement, local.seal, local.rows]).toEqual([false, null, []]);
     expect(comparable(local)).toEqual(comparable(simulated));
@@ -76,7 +76,7 @@ describe('a local run', () => {
     const datasets = datasetsOf(4).map((bank, i) => (i === odd ? datasetsOf(4, 400)[i]! : bank));
     const { banks, ...options } = await setUpReconcile({ schema, datasets, seed: 1, statistics: 'none' });
     const setup = { ...options, manifestParameters: { ...options.manifestParameters, maxDifferences: 64 } };
-    const { record } = runLocally(setup, banks, () => 0);
+    const { record } = await runLocally(setup, banks, { clock: () => 0 });
     const network = networkPreset('synchronous', { banks: 4 });
     const { last } = runConsortium({
       ...setup,
@@ -92,9 +92,11 @@ describe('a local run', () => {
   });
 
   it('claims no check and no measurement that it did not make', async () => {
-    const { report, timeline } = await reconcile({ schema, datasets: datasetsOf(4) });
+    const { report, timeline } = await dryRun({ schema, datasets: datasetsOf(4) });
     expect(report).toMatchObject({
       agreement: true,
+      seed: null,
+      parameters: { seed: 'random' },
       invariantsChecked: false,
       naive: null,
       lowerBoundBytes: null,
@@ -105,6 +107,6 @@ describe('a local run', () => {
 
   it('refuses adversaries', async () => {
     const options = { schema, datasets: datasetsOf(4), adversaries: { 'bank-0': 'silent' } };
-    await expect(reconcile(options)).rejects.toMatchObject({ code: 'OPTION_INVALID' });
+    await expect(dryRun(options)).rejects.toMatchObject({ code: 'OPTION_INVALID' });
   });
 });

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { reconcile } from '../../../src/reconcile.js';
+import { dryRun } from '../../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
 
@@ -36,7 +36,7 @@ const datasets = {
   west: datasetOf({ ...all, settled: ['99.99', '2020-01-01'], open: ['4.40', '2020-01-01'] }),
 };
 const run = (options: object = {}): Promise<ReconcileOutcome> =>
-  reconcile({ schema, datasets, seed: 1, statistics: 'none', ...options });
+  dryRun({ schema, datasets, seed: 1, statistics: 'none', ...options });
 const inText = (value: unknown): string =>
   JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? String(each) : each));
 const about = ({ breaks }: ReconcileOutcome, key: string, field: string | null = null) =>

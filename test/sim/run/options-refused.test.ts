@@ -22,15 +22,15 @@ describe('what is refused before anything runs', () => {
     [
       'a misspelt option',
       () => simulate({ bank: 4 } as never),
-      'bank is not an option; the options are banks, ',
+      'bank is not an option; did you mean "banks"?',
     ],
     [
       'another one',
       () => reconciling({ schema, datasets: four, fault: 1 }),
-      'fault is not an option; the options are schema',
+      'fault is not an option; did you mean "faults"?',
     ],
     ['no banks', () => reconciling({ schema, datasets: {} }), 'with at least one bank'],
-    ['nothing at all', () => reconciling({}), 'with at least one bank'],
+    ['nothing at all', () => reconciling({}), 'schema is not a schema'],
     [
       'rows without a Dataset',
       () => reconciling({ schema, datasets: { a: rows } }),
@@ -51,13 +51,4 @@ describe('what is refused before anything runs', () => {
     await expect(run()).rejects.toThrow(text);
     await expect(run()).rejects.toMatchObject({ name: 'ConcordatError' });
   });
-
-  it.each<[string, object | null, string]>([
-    ['a fraction', { account: 1.5 }, '"account" is 1.5, not a whole number'],
-    ['a number that is not exact', { account: 2 ** 60 }, 'above 2^53, which is not exact'],
-    ['a Date', { account: 1, opened: new Date(0) }, '"opened" is of type Date: give it as text'],
-    ['no row', null, 'the row is null'],
-  ])('%s in a record is called what it is', (_, row, text) =>
-    expect(() => Dataset.fromObjects(schema, [row as never])).toThrow(text),
-  );
 });

@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { DecideKey } from '../../../src/data/outcome/host-rules.js';
+import type { FieldRule, KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
@@ -43,14 +42,7 @@ const datasets = Object.fromEntries(
 );
 
 /** The largest number but the f largest: no f Byzantine banks can raise it above what an honest bank says. */
-const highestButF: Resolver = (claims, { faults }) => {
-  const numbers = claims.flatMap(({ value, banks }) => banks.map(() => value as bigint));
-  const value = numbers.sort((a, b) => (a < b ? 1 : -1))[faults]!;
-  const says = (wanted: boolean) =>
-    claims.flatMap(({ value: own, banks }) => ((own === value) === wanted ? banks : []));
-  const [supporters, dissenters] = [says(true), says(false)];
-  return { state: 'decided', value, rule: 'highest-but-f', supporters, dissenters, margin: 0 };
-};
+const highestButF: FieldRule = ({ sorted, faults }) => sorted.at(-1 - faults);
 
 const run = (options: Partial<ReconcileOptions> = {}): Promise<ReconcileOutcome> =>
   simulateDatasets({ schema, datasets, ...options });
@@ -78,7 +70,7 @@ describe('a function that a schema names', () => {
   });
 
   it('that is not given, or throws, leaves its field open and says why', async () => {
-    const failing: Resolver = () => {
+    const failing: FieldRule = () => {
       throw new Error('no idea');
     };
     for (const [options, reason] of [
@@ -98,8 +90,8 @@ describe('a function that a schema names', () => {
 describe('a function that decides disputed keys', () => {
   it('is asked about them only, and decides what it answers', async () => {
     const asked: string[] = [];
-    const decide: DecideKey = ({ versions, withheld, faults }) => {
-      asked.push(String(versions[0]!.values[0]));
+    const decide: KeyRule = ({ versions, withheld, faults }) => {
+      asked.push(String(versions[0]!.row.id));
       expect([versions.length, withheld, faults]).toEqual([4, [], 1]);
       return { price: 42n };
     };
@@ -114,7 +106,7 @@ describe('a function that decides disputed keys', () => {
   });
 
   it('decides in a simulation too', async () => {
-    const decide: DecideKey = () => ({ currency: 'PLN' });
+    const decide: KeyRule = () => ({ currency: 'PLN' });
     const options = {
       banks: 4,
       records: 40,

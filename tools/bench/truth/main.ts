@@ -13,8 +13,9 @@ import { isOpened } from '../../../src/data/conflict/key-class.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { agree, compareValues } from '../../../src/data/resolve/claims.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
-import { Dataset, reconcile } from '../../../src/index.js';
+import { Dataset } from '../../../src/index.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { dryRun } from '../../../src/report/model/dry-run.js';
 import { nameOutcome } from '../../../src/report/model/outcome-details.js';
 import { requestOf } from '../../../test/data/outcome/reconcile-fixture.js';
 import { recordsOf, FLIGHTS as schema } from './flights.js';
@@ -50,7 +51,7 @@ async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof
     id: request.banks[i]!,
     dataset: Dataset.fromRecords(schema, rows),
   }));
-  const result = await reconcile({
+  const result = await dryRun({
     schema,
     datasets,
     seed: 1,

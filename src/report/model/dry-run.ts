@@ -1,0 +1,26 @@
+import { expectKnownOptions } from '../../data/option-error.js';
+import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../protocol/local/local-run.js';
+import { RECONCILE_OPTIONS, type ReconcileOptions, setUpReconcile } from '../../protocol/local/options.js';
+import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
+
+/**
+ * Runs one epoch among honest banks, as `reconcile` does, and returns the full report that the command line prints.
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ */
+export async function dryRun(options: ReconcileOptions): Promise<ReconcileOutcome> {
+  expectKnownOptions(options, RECONCILE_OPTIONS);
+  const setup = await setUpReconcile(options);
+  const startedAt = wallClock();
+  const { consortium, record } = await runLocally(setup, setup.banks, {
+    clock: wallClock,
+    onProgress: (progress) => setup.onProgress?.(describeProgress(progress)),
+  });
+  const run = { setup, consortium, last: record, adversaries: new Map(), network: LOCAL_NETWORK, startedAt };
+  return dryRunOutcome(run, dryRunReport(run), null);
+}
+
+function describeProgress({ stage, banks, messages }: ReconcileProgress): string {
+  if (stage === 'setup') return `setting up ${banks} banks`;
+  if (stage === 'oprf') return `requesting OPRF evaluations, ${messages} messages sent`;
+  return messages === 0 ? 'epoch 1 of 1' : `epoch 1 of 1, ${messages} messages delivered`;
+}
