@@ -1,7 +1,6 @@
 // Defines a custom resolution rule. Five desks value the same bonds. Where they disagree, the rule picks the
 // lowest price that Byzantine desks cannot have pushed below all honest prices. Run after `npm run build`.
 import { Dataset, defineSchema, reconcile } from 'concordat';
-import { formatValue } from 'concordat/data';
 
 const schema = defineSchema({
   name: 'bond-prices',
@@ -19,33 +18,8 @@ const schema = defineSchema({
  * Picks the lowest price after discarding the f lowest. Among at least 2f + 1 prices, some honest price is at
  * or below it and some honest price is at or above it, so f Byzantine banks cannot move it out of the honest
  * range.
- *
- * Each claim is a value with the banks that hold it. The result must depend only on the claims, and not on
- * their order.
  */
-function prudent(claims, { faults }) {
-  const prices = claims.flatMap(({ value, banks }) => banks.map((bank) => ({ value, bank })));
-  if (prices.length < 2 * faults + 1)
-    return {
-      state: 'unresolved',
-      reason: `prudent needs ${2 * faults + 1} prices, there are ${prices.length}`,
-    };
-  prices.sort((a, b) => (a.value < b.value ? -1 : a.value > b.value ? 1 : a.bank - b.bank));
-  const { value } = prices[faults];
-  const banks = (test) =>
-    prices
-      .filter((price) => test(price.value))
-      .map(({ bank }) => bank)
-      .sort((a, b) => a - b);
-  return {
-    state: 'decided',
-    rule: 'prudent',
-    value,
-    supporters: banks((price) => price === value),
-    dissenters: banks((price) => price !== value),
-    margin: prices.length - (2 * faults + 1),
-  };
-}
+const prudent = ({ sorted, faults }) => (sorted.length > 2 * faults ? sorted[faults] : undefined);
 
 const datasetOf = (...prices) =>
   Dataset.fromObjects(
@@ -54,7 +28,7 @@ const datasetOf = (...prices) =>
       prices[i] ? [{ isin, issuer: `Issuer ${i + 1}`, price: prices[i] }] : [],
     ),
   );
-const { rows, explanations, breaks, report } = await reconcile({
+const { rows, explanations, breaks, agreement } = await reconcile({
   schema,
   functions: { prudent },
   datasets: {
@@ -66,10 +40,8 @@ const { rows, explanations, breaks, report } = await reconcile({
   },
 });
 
-const show = (at, value) => (value === undefined ? 'open' : formatValue(schema.fields[at], value));
-for (const { values } of rows.toSorted((a, b) => (a.values[0] < b.values[0] ? -1 : 1)))
-  console.log(values[0], show(2, values[2]));
+for (const { isin, price } of rows) console.log(isin, price);
 for (const { key, field, rule, supporters } of explanations)
-  if (rule === 'prudent') console.log(`${key}: ${field} by ${rule}, from ${supporters.join(', ')}`);
-for (const { key, state, reason } of breaks) console.log(`${key} is ${state}: ${reason}`);
-console.log(`agreement: ${report.agreement}`);
+  if (rule === 'prudent') console.log(`${key.isin}: ${field} by ${rule}, from ${supporters.join(', ')}`);
+for (const { key, state, reason } of breaks) console.log(`${key.isin} is ${state}: ${reason}`);
+console.log(`agreement: ${agreement}`);

@@ -1,45 +1,48 @@
 // Reconciles seven banks' records of the same interbank payments. Column statistics show which bank's dataset
 // has a systematic error. Run after `npm run build`.
-import { Dataset, reconcile } from 'concordat';
-import { generate, Random } from 'concordat/sim';
+import { Dataset, defineSchema, reconcile } from 'concordat';
 
-const names = ['Adler', 'Birch', 'Cedar', 'Doyle', 'Ebner', 'Frost', 'Grove'];
-const { schema, datasets: generated } = generate({
-  banks: names.length,
-  records: 150,
-  divergence: 0.02, // on 2% of the payments, one bank has an error
-  noise: 0.01, // on 1%, all amounts differ by a few cents
-  honest: names.map((_, i) => i),
-  random: new Random('payments'),
+const schema = defineSchema({
+  name: 'payments',
+  version: 1,
+  absence: 'vote',
+  key: ['payment'],
+  fields: {
+    payment: { type: 'integer' },
+    booked: { type: 'timestamp' },
+    amount: { type: 'decimal', scale: 2, resolve: 'median', tolerance: '0.05' },
+  },
 });
-const datasets = Object.fromEntries(names.map((name, i) => [name, generated[i]]));
 
-// Grove's export lost the decimal point of every tenth amount.
-const amount = schema.fields.findIndex(({ name }) => name === 'amount');
-datasets.Grove = Dataset.fromRecords(
+function paymentOf(bank, place, payment) {
+  const whole = 100 + ((payment * 37) % 900);
+  // On payment 7, every bank converted a currency and rounded differently.
+  const cents = payment === 7 ? 10 + place : 25;
+  // Grove's export lost the decimal point of every tenth amount.
+  const amount = bank === 'Grove' && payment % 10 === 0 ? `${whole}${cents}` : `${whole}.${cents}`;
+  return { payment, booked: new Date(Date.UTC(2025, 5, 30, 9, payment)), amount };
+}
+
+const datasets = {};
+for (const [place, bank] of ['Adler', 'Birch', 'Cedar', 'Doyle', 'Ebner', 'Frost', 'Grove'].entries()) {
+  const payments = Array.from({ length: 150 }, (_, payment) => paymentOf(bank, place, payment));
+  datasets[bank] = Dataset.fromObjects(schema, payments);
+}
+
+const { rows, seal, statistics, breaks, explanations } = await reconcile({
   schema,
-  generated[6].entries.map(({ values }, row) =>
-    row % 10 ? values : values.with(amount, values[amount] * 100n),
-  ),
-);
+  datasets,
+  statistics: 'open',
+});
 
-const { report, breaks, explanations } = await reconcile({ schema, datasets, statistics: 'open' });
+const { unanimous, settled, disputed } = seal.totals;
+console.log(`${rows.length} payments: ${unanimous} unanimous, ${settled} settled, ${disputed} disputed`);
+for (const [i, bank] of statistics.banks.entries()) {
+  const wrong = breaks.filter(({ dissenters }) => dissenters.includes(bank));
+  console.log(`${bank}: amounts sum to ${statistics.each[i].amount.sum}, ${wrong.length} to correct`);
+}
 
-const { unanimous, settled, disputed } = report.keys;
-console.log(`${report.records} payments: ${unanimous} unanimous, ${settled} settled, ${disputed} disputed`);
-for (const { field, count, sum, mean } of report.statistics.fields)
-  console.log(`${field}: ${count} values in all datasets together, sum ${sum}, mean ${mean}`);
-// An outlier may be honest, since one mistake in a large amount is enough. The breaks below say what to correct.
-for (const { bank, field, figure } of report.statistics.outliers)
-  console.log(`${bank} stands out: the ${figure} of its ${field}s is far from the others'`);
-
-const corrections = new Map();
-for (const { dissenters } of breaks)
-  for (const bank of dissenters) corrections.set(bank, (corrections.get(bank) ?? 0) + 1);
-for (const [bank, count] of [...corrections].sort((a, b) => b[1] - a[1]))
-  console.log(`${bank} has ${count} ${count === 1 ? 'payment' : 'payments'} to correct`);
-
-const median = explanations.find(({ rule }) => rule === 'median');
+const { key, value, supporters } = explanations.find(({ rule }) => rule === 'median');
 console.log(
-  `payment ${median.key}: the median was chosen, and ${median.supporters.length} banks are within tolerance of it`,
+  `payment ${key.payment}: the median is ${value}, and ${supporters.length} banks are within tolerance of it`,
 );

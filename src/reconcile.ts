@@ -1,5 +1,6 @@
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
 import type { CustomRules } from './data/outcome/host-rules.js';
+import { type ColumnStatistics, statisticsByName } from './data/outcome/named-statistics.js';
 import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
 import type { Dataset } from './data/records/dataset.js';
 import type { Schema } from './data/schema/schema.js';
@@ -62,6 +63,8 @@ export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTa
   readonly manifest: ManifestDocument;
   /** The seal as JSON, or null without agreement. It counts the keys of each class, and names the banks that took part. */
   readonly seal: SealDocument | null;
+  /** The column statistics that the banks opened, or null if they opened none. */
+  readonly statistics: ColumnStatistics | null;
   /** The traffic of the epoch among all banks, without transport headers. */
   readonly traffic: { readonly messages: number; readonly bytes: number };
 }
@@ -119,7 +122,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   if (onProgress !== undefined && typeof onProgress !== 'function')
     optionError('onProgress', 'is not a function');
   signalOption(signal)?.throwIfAborted();
-  // Loaded on demand, so that a program that only defines schemas or verifies seals does not load the protocol.
+  // Loaded on demand, so that a program that makes no dry run does not load its host and the derivation of keys.
   const [{ setUpReconcile }, { runLocally }, documents, { explainWithAllRecords }] = await Promise.all([
     import('./protocol/local/options.js'),
     import('./protocol/local/local-run.js'),
@@ -140,6 +143,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     ...reconciledTable(schema, { rows: [], breaks: [], explanations: [], ...outcome, ...revealed }),
     manifest: documents.manifestDocument(consortium.manifest),
     seal: outcome ? documents.sealDocument(consortium.manifest, record.sealed[reader]!.seal) : null,
+    statistics: statisticsByName(schema, outcome?.statistics ?? null),
     traffic: record.traffic.total,
   };
 }

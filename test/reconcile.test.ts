@@ -93,7 +93,7 @@ describe('the result of reconcile', async () => {
   it('shows one bank only what it would learn', async () => {
     const { breaks } = await reconcile({ ...options, reportOf: 'north' });
     expect(breaks.map(({ key }) => key)).toEqual([{ id: 2n }, { id: 3n }, null]);
-    expect(breaks[0]!.sides.at(-1)).toEqual({ banks: ['west'], holds: 'hidden' });
+    expect(breaks[0]!.sides.at(-1)).toEqual({ banks: ['west'], holds: 'other' });
   });
 
   it('follows a custom rule', async () => {

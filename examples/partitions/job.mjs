@@ -25,10 +25,10 @@ const datasets = Object.entries(rowsByBank).map(([id, rows]) => ({
   id,
   dataset: Dataset.fromObjects(schema, rows),
 }));
-const { manifest, seal, rows, patterns } = await reconcile({
+const { manifest, seal, rows, breaks } = await reconcile({
   schema,
   datasets,
   seed: Number(seed),
   statistics: 'none',
 });
-console.log(JSON.stringify({ pid: process.pid, manifest, seal, rows: rows.length, patterns }));
+console.log(JSON.stringify({ pid: process.pid, manifest, seal, rows: rows.length, breaks }));

@@ -30,9 +30,11 @@ const seed = randomInt(2 ** 47);
 const job = fileURLToPath(new URL('job.mjs', import.meta.url));
 const jobs = PARTITIONS.map((_, index) => promisify(execFile)(process.execPath, [job, file, index, seed]));
 const parts = (await Promise.all(jobs)).map(({ stdout }) => JSON.parse(stdout));
-for (const [index, { pid, rows, patterns }] of parts.entries()) {
-  const found = patterns.map((each) => `${each.bank}: ${each.field} ${each.words} in ${each.rows}`);
-  console.log(`partition ${index}, process ${pid}: ${rows} rows; ${found.join('; ')}`);
+for (const [index, { pid, rows, breaks }] of parts.entries()) {
+  const places = new Set(breaks.map(({ field, dissenters }) => `${field} at ${dissenters.join(', ')}`));
+  console.log(
+    `partition ${index}, process ${pid}: ${rows} rows; ${breaks.length} breaks, in ${[...places].join('; ')}`,
+  );
 }
 
 const whole = await sealOverSeals(parts);

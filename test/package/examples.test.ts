@@ -28,23 +28,23 @@ beforeAll(async () => {
 const printedBy = (example: string): string => printed.get(example)!;
 
 describe('the examples', () => {
-  it('reference data: seven copies become one table, and few records leave their bank', () => {
+  it('reference data: seven copies become one table', () => {
     const printed = printedBy('reference-data.mjs');
     const total = Number(/^7 copies with (\d+) branches between them/.exec(printed)![1]);
     const counts = [...printed.matchAll(/^ {2}(\d+) (?:are|differ)/gm)].map(([, count]) => Number(count));
     expect(counts.length).toBe(4);
     expect(counts.reduce((a, b) => a + b)).toBe(total);
     expect(counts[0]).toBeGreaterThan(0.9 * total);
-    expect(printed).toMatch(/sealed by [5-7] banks; \d{1,3} of \d{5} records left their bank/);
+    expect(printed).toMatch(/sealed by [5-7] banks, which exchanged \d+ kB/);
     expect(printed).toMatch(/^ {2}branchName +\S/m);
   });
 
   it('payments: the statistics name the dataset with a systematic error, and the median decides cents', () => {
     const printed = printedBy('payments.mjs');
-    expect(printed).toContain("Grove stands out: the mean of its amounts is far from the others'");
-    expect(printed).not.toMatch(/(?:Adler|Birch|Cedar|Doyle|Ebner|Frost) stands out/);
-    expect(printed).toContain('Grove has 16 payments to correct');
-    expect(printed).toMatch(/the median was chosen, and 7 banks are within tolerance of it/);
+    const banks = [...printed.matchAll(/^(\w+): amounts sum to ([\d.]+), (\d+) to correct$/gm)];
+    expect(banks.map(([, , , wrong]) => Number(wrong))).toEqual([0, 0, 0, 0, 0, 0, 15]);
+    expect(banks.filter(([, , sum]) => Number(sum) > 100_000).map(([, bank]) => bank)).toEqual(['Grove']);
+    expect(printed).toContain('payment 7: the median is 359.13, and 7 banks are within tolerance of it');
   });
 
   it('custom rule: decides the prices, and picks no outlier', () => {
@@ -106,9 +106,7 @@ describe('the examples', () => {
     const folder = new Folder();
     onTestFinished(() => folder.remove());
     const printed = await ran('examples/partitions/main.mjs', folder.path);
-    expect(
-      new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
-    ).toBe(8);
+    expect(new Set(printed.match(/process \d+: 100 rows; 5 breaks, in amount at west$/gm)).size).toBe(8);
     const { stdout } = await concordat(
       folder.path,
       ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),

@@ -140,6 +140,14 @@ describe('in a strict project of somebody else, declarations of packages checked
   );
 });
 
+it('passes the tests of row types with the packed declarations', () => {
+  const tests = textOf('test/data/schema/row-types.test-d.ts')
+    .replace('../../../src/index.js', 'concordat')
+    .replace("'vitest'", JSON.stringify(join(ROOT, 'node_modules/expect-type/dist/index.js')));
+  const consumer = Object.values(CONSUMERS).find(({ onNode }) => onNode)!;
+  expect(typeErrors(project, [project.write('row-types.ts', tests)], consumer)).toEqual([]);
+});
+
 it('type-checks at every entry point in a project that asks for no declarations of Node, also in CommonJS', () => {
   const program = ENTRY_POINTS.map((entry, i) => `import * as e${i} from '${entry}';\nvoid e${i};`).join(
     '\n',
@@ -160,8 +168,8 @@ describe('the examples of the README', () => {
     });
     const { stdout } = await run(process.execPath, [project.write('readme.mjs', marks.join('\n'))]);
     expect(stdout.split('==\n').slice(1)).toEqual([
-      `true 2\n2 divergent [ 'west' ]\n64 true\n`,
-      `[ 1n, 100n ] function [ 'north' ]\n`,
+      `true { account: 1n, owner: 'Ada', balance: '12.50' }\n{ account: 2n } balance 7.00 [ 'west' ]\n64 true\n`,
+      `[ { account: 1n, balance: 100n } ] [ 'north' ]\n`,
     ]);
   });
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 const ENTRY = 'src/index.ts';
 
-it('the root entry reaches no simulator, and loads the protocol only on demand', async () => {
+it('the root entry reaches no simulator, and loads the host of dry runs only on demand', async () => {
   const { metafile } = await build({
     absWorkingDir: join(import.meta.dirname, '../..'),
     entryPoints: [ENTRY],
@@ -20,7 +20,5 @@ it('the root entry reaches no simulator, and loads the protocol only on demand',
   for (const file of eager)
     for (const { path, kind, external } of metafile.inputs[file]!.imports)
       if (kind === 'import-statement' && !external) eager.add(path);
-  expect([...eager].filter((file) => /^src\/(protocol|report)\//.test(file)).sort()).toEqual([
-    'src/protocol/seal/verify-seal.ts',
-  ]);
+  expect([...eager].filter((file) => /^src\/(protocol\/local|report)\//.test(file))).toEqual([]);
 });

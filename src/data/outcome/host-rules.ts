@@ -6,11 +6,9 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import type { Entry } from '../records/dataset.js';
-import { FIGURES, statisticsFields } from '../records/statistics.js';
 import { compareValues, decided, type FieldClaim, type Resolution, unresolved } from '../resolve/claims.js';
 import type { Field } from '../schema/field.js';
 import {
-  type FieldValue,
   fromFieldValue,
   type Row,
   type RowInput,
@@ -21,9 +19,10 @@ import {
   toRow,
   typeName,
 } from '../schema/row.js';
-import type { Schema } from '../schema/schema.js';
+import type { FieldValue, Schema } from '../schema/schema-types.js';
 import { didYouMean } from '../schema/spelling.js';
-import { formatDecimal, type Value } from '../schema/value.js';
+import type { Value } from '../schema/value.js';
+import { type ColumnStatistics, statisticsByName } from './named-statistics.js';
 import { banksWithVersion, type ReconcileRequest } from './request.js';
 
 /**
@@ -77,9 +76,6 @@ export interface DisputedField<T = FieldValue> extends Dispute {
  */
 export type FieldRule<T = FieldValue> = (dispute: DisputedField<T>) => T | undefined;
 
-/** The count, sum and sum of squares of the values in one column, as exact decimal texts. */
-export type ColumnFigures = Readonly<Record<'count' | 'sum' | 'sumOfSquares', string>>;
-
 /** The argument of a {@link KeyRule}. */
 export interface DisputedKey<S extends Schema = Schema> extends Dispute {
   /** The key fields. */
@@ -88,15 +84,8 @@ export interface DisputedKey<S extends Schema = Schema> extends Dispute {
   readonly versions: readonly { readonly row: Row<S>; readonly banks: readonly string[] }[];
   /** For each field, one value for each bank of `versions`, without nulls, in ascending order. */
   readonly sorted: { readonly [Name in keyof Row<S>]: readonly NonNullable<Row<S>[Name]>[] };
-  /** The opened statistics of the integer and decimal fields outside the key, or null if none were opened. */
-  readonly statistics: {
-    /** The names of the banks whose datasets are counted. */
-    readonly banks: readonly string[];
-    /** The figures of all these datasets together, by field. */
-    readonly totals: Readonly<Record<string, ColumnFigures>>;
-    /** The figures of each dataset in the order of `banks`, or null if only the totals were opened. */
-    readonly each: readonly Readonly<Record<string, ColumnFigures>>[] | null;
-  } | null;
+  /** The opened column statistics, or null if none were opened. */
+  readonly statistics: ColumnStatistics | null;
 }
 
 /**
@@ -141,7 +130,7 @@ export function askKeyRule(rule: KeyRule, opened: OpenedKey): KeyAnswer {
       return entry ? [{ row: toRow(schema, entry.values), banks }] : [];
     }),
     sorted: Object.fromEntries(schema.fields.map(sortedValuesOf)),
-    statistics: statisticsByName(request),
+    statistics: statisticsByName(schema, request.statistics),
   };
   try {
     return readKeyAnswer(rule(dispute), schema, values);
@@ -210,20 +199,6 @@ function sortedValues(field: Field, values: readonly Value[]): NonNullable<Field
     .filter((value) => value !== null)
     .sort(compareValues)
     .map((value) => toFieldValue(field, value)!);
-}
-
-function statisticsByName({ schema, statistics }: ReconcileRequest): DisputedKey['statistics'] {
-  if (!statistics) return null;
-  const byField = (figures: readonly bigint[]): Record<string, ColumnFigures> =>
-    Object.fromEntries(
-      statisticsFields(schema).map((field, i) => {
-        const scale = field.type === 'decimal' ? field.scale : 0;
-        const text = (power: number) => formatDecimal(figures[FIGURES * i + power]!, power * scale);
-        return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
-      }),
-    );
-  const { banks, totals, each } = statistics;
-  return { banks: [...banks], totals: byField(totals), each: each?.map(byField) ?? null };
 }
 
 /** Validates the shape of an answer, whose getters may throw. The values are checked later, field by field. */

@@ -12,7 +12,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Field, MAX_INTEGER_BYTES } from '../schema/field.js';
 import { integerCodec } from '../schema/integer.js';
 import { expectInRange } from '../schema/key-range.js';
-import type { Schema } from '../schema/schema.js';
+import type { Schema } from '../schema/schema-types.js';
 import { checkValue, formatValue, type Value, valueError } from '../schema/value.js';
 
 /** The maximum length of a record's canonical bytes. Both encoding and decoding refuse longer records. */

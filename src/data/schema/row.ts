@@ -6,26 +6,9 @@
 import { compareValues } from '../resolve/claims.js';
 import type { Flatten, Instant, Refuse } from './definition.js';
 import type { Field } from './field.js';
-import type { Schema } from './schema.js';
+import type { FieldValue, Schema } from './schema-types.js';
 import { didYouMean } from './spelling.js';
 import { checkValue, formatValue, parseValue, readValue, type Value, valueError } from './value.js';
-
-/** The value of any field of a row. */
-export type FieldValue = bigint | string | boolean | Instant | null;
-
-/** The types that the compiler knows about a schema. These are the ones of a schema that was read at run time. */
-export interface SchemaTypes {
-  /** The name of the schema. */
-  readonly name: string;
-  /** The names of the key fields. */
-  readonly key: string;
-  /** A row as the library returns it. */
-  readonly row: Record<string, FieldValue>;
-  /** A row as the library accepts it. */
-  readonly input: object;
-  /** The type of the values that each custom rule decides, by the rule's name. */
-  readonly functions: Record<string, FieldValue>;
-}
 
 /** The types that belong to a schema. */
 export type TypesOf<S extends Schema> = NonNullable<S['~types']>;
@@ -218,7 +201,7 @@ export function readKey({ fields, key }: Schema, row: unknown): Value[] {
     valueError(key[0]!, `is missing: give an object with the key fields, not ${typeName(row)}`);
   return fields.map((field) => {
     if (!key.includes(field.name)) return null;
-    const value = readField(field, row);
+    const value = readField(field, row, true);
     checkValue(field, value);
     return value;
   });

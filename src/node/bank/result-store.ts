@@ -79,7 +79,7 @@ export class ResultStore {
   keyTexts(epoch: number, key: unknown): string[] {
     const { fields, keyIndexes, key: names } = this.#readComplete(epoch).manifest.schema;
     if (!isRowObject(key)) usageError(`key must be an object with the key fields: ${names.join(', ')}`);
-    return keyIndexes.map((f) => formatValue(fields[f]!, readField(fields[f]!, key)));
+    return keyIndexes.map((f) => formatValue(fields[f]!, readField(fields[f]!, key, true)));
   }
 
   /** Returns whether the bank has the f + 1 signatures of an epoch's root that a receipt needs. */

@@ -2,8 +2,8 @@
 
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { FieldValue, OnlyFields, RowInput, TypesOf } from '../../data/schema/row.js';
-import type { Schema } from '../../data/schema/schema.js';
+import type { OnlyFields, RowInput, TypesOf } from '../../data/schema/row.js';
+import type { FieldValue, Schema } from '../../data/schema/schema-types.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
 import type { DecisionsHandle } from '../replication/open-decisions.js';

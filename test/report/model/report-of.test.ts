@@ -24,7 +24,7 @@ const datasetOf = (rows: Record<string, [string, string]>): Dataset =>
       account,
       balance,
       opened,
-      seen: account === 'open' ? `${opened}T00:00:00.${balance.replace('.', '')}Z` : undefined,
+      seen: account === 'open' ? `${opened}T00:00:00.${balance.replace('.', '')}Z` : null,
     })),
   );
 const common = { shared: ['1.00', '2020-01-01'], settled: ['12.50', '2020-01-05'] } as const;

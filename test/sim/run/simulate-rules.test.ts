@@ -151,7 +151,7 @@ describe('a function that computes the whole result', () => {
     const functions = { 'highest-but-one': highestButF };
     await expect(run({ functions })).rejects.toMatchObject({
       code: 'OPTION_INVALID',
-      detail: { option: 'functions', reason: 'has "highest-but-one", which no field of the schema names' },
+      detail: { option: 'functions', reason: expect.stringContaining('did you mean "highest-but-f"?') },
     });
   });
 });

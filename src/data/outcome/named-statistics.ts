@@ -1,0 +1,40 @@
+import { FIGURES, type OpenedStatistics, statisticsFields } from '../records/statistics.js';
+import type { Schema } from '../schema/schema.js';
+import { formatDecimal } from '../schema/value.js';
+
+/** The count, sum and sum of squares of the values of each field, as exact decimal texts. */
+export type FiguresByField = Readonly<
+  Record<string, { readonly count: string; readonly sum: string; readonly sumOfSquares: string }>
+>;
+
+/**
+ * The opened statistics of the integer and decimal fields outside the key. Unless the consortium requires proofs,
+ * a Byzantine bank can state any figures.
+ */
+export interface ColumnStatistics {
+  /** The names of the banks whose datasets are counted. */
+  readonly banks: readonly string[];
+  /** The figures of all these datasets together. */
+  readonly totals: FiguresByField;
+  /** The figures of each dataset in the order of `banks`, or null if only the totals were opened. */
+  readonly each: readonly FiguresByField[] | null;
+}
+
+/** Converts opened statistics, which are positional and in units of a field's last digit, to texts by field name. */
+export function statisticsByName(schema: Schema, opened: OpenedStatistics | null): ColumnStatistics | null {
+  if (!opened) return null;
+  const byField = (figures: readonly bigint[]): FiguresByField =>
+    Object.fromEntries(
+      statisticsFields(schema).map((field, i) => {
+        const scale = field.type === 'decimal' ? field.scale : 0;
+        // The figure at offset k is the sum of the values to the power k, so it has k times the field's scale.
+        const text = (k: number) => formatDecimal(figures[FIGURES * i + k]!, k * scale);
+        return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
+      }),
+    );
+  return {
+    banks: [...opened.banks],
+    totals: byField(opened.totals),
+    each: opened.each?.map(byField) ?? null,
+  };
+}

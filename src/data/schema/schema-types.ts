@@ -1,0 +1,80 @@
+/** The shape of a schema. It is apart from `schema.ts`, which needs the code for rows and records to build one. */
+
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { Instant } from './definition.js';
+import type { Field } from './field.js';
+import type { SchemaPartition } from './key-range.js';
+
+/** The value of any field of a row. */
+export type FieldValue = bigint | string | boolean | Instant | null;
+
+/** The types that the compiler knows about a schema. These are the ones of a schema that was read at run time. */
+export interface SchemaTypes {
+  /** The name of the schema. */
+  readonly name: string;
+  /** The names of the key fields. */
+  readonly key: string;
+  /** A row as the library returns it. */
+  readonly row: Record<string, FieldValue>;
+  /** A row as the library accepts it. */
+  readonly input: object;
+  /** The type of the values that each custom rule decides, by the rule's name. */
+  readonly functions: Record<string, FieldValue>;
+}
+
+/**
+ * The meaning of a missing record. With `vote`, the table is replicated, so a bank that lacks a key votes
+ * that it should not exist. With `abstain`, each bank has only part of the table, so a bank that lacks a key
+ * says nothing about it.
+ */
+export type AbsencePolicy = 'vote' | 'abstain';
+
+/** The settings for investigating and overriding breaks. */
+export interface BreakPolicy {
+  /** The reason codes: 1 to 64 codes, each of up to 32 letters, digits, `_` and `-`. */
+  readonly reasons: readonly string[];
+  /**
+   * The number of banks that must sign an override, up to 256. At least f + 1 must always sign. A number
+   * above the size of the consortium forbids overrides.
+   */
+  readonly overrideBanks: number;
+}
+
+/** The definition of a schema, all of which is covered by its digest. */
+export interface SchemaBody {
+  /** The name of the schema, 1 to 64 bytes. */
+  readonly name: string;
+  /** The version of the schema, from 1 to 2^32 − 1. */
+  readonly version: number;
+  /** Whether a bank that lacks a record votes for its absence (`vote`) or abstains (`abstain`). */
+  readonly absence: AbsencePolicy;
+  /** Names of the fields that identify a record, in the order in which they are hashed. */
+  readonly key: readonly string[];
+  /** The fields, in the order of the reconciled table. */
+  readonly fields: readonly Field[];
+  /** The key range that the schema is restricted to. It is omitted for an undivided table. */
+  readonly partition?: SchemaPartition;
+  /** The settings for breaks. They are omitted if the defaults apply. */
+  readonly breaks?: BreakPolicy;
+}
+
+/**
+ * A validated, immutable description of a table: its fields, its key and the rules that resolve conflicts.
+ *
+ * `defineSchema` returns a schema whose type argument describes its rows, and `parseSchema` a plain `Schema`.
+ * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
+ * that validates one row, so any library that accepts such validators accepts it.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export interface Schema<Types extends SchemaTypes = SchemaTypes> extends SchemaBody {
+  /** @internal The index in `fields` of each key field, in the order of `key`. */
+  readonly keyIndexes: readonly number[];
+  /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
+  readonly digest: Uint8Array;
+  /** The Standard Schema v1 interface. `validate` is synchronous, and converts a `RowInput` to a `Row`. */
+  readonly '~standard': StandardSchemaV1.Props<Types['input'], Types['row']>;
+  /** The inferred types, which `Row` and `RowInput` read. The property does not exist at run time. */
+  readonly '~types'?: Types;
+}
