@@ -17,7 +17,7 @@ const INSTALL =
  * ```ts
  * import { libp2pTransport } from 'concordat/libp2p';
  *
- * // Pass this to `openBank`, or call its `links` method for a `ReplicaHost`.
+ * // Pass this to `openBank`, `openReplica` or `openDecisions`.
  * const transport = libp2pTransport({ listen: '0.0.0.0:7400', peers: { south: 'south.example:7400' } });
  * console.log(typeof transport.links); // function
  * ```

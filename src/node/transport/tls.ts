@@ -38,6 +38,14 @@ const HANDSHAKE_OPTIONS = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
  *
  * It does not work through a proxy that terminates TLS, and does not hide the sizes or timing of messages.
  * @throws `LINK_OPTION`
+ * @example
+ * ```ts
+ * import { tlsTransport } from 'concordat/node';
+ *
+ * // Pass this to `openBank`, `openReplica` or `openDecisions`.
+ * const transport = tlsTransport({ listen: '0.0.0.0:7400', peers: { south: 'south.example:7400' } });
+ * console.log(typeof transport.links); // function
+ * ```
  * @category Transports
  * @stable
  */

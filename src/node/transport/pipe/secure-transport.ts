@@ -57,7 +57,7 @@ export interface MessagePipe {
  * import { secureTransport } from 'concordat/node';
  *
  * const broker = new EventEmitter(); // In production: NATS, Redis, a WebSocket relay.
- * // Pass this to `openBank`, or call its `links` method for a `ReplicaHost`.
+ * // Pass this to `openBank`, `openReplica` or `openDecisions`.
  * const transport = secureTransport({
  *   send: (to, bytes) => broker.emit(to, bytes),
  *   onMessage: (handler, bank) => broker.on(bank, handler),
