@@ -159,7 +159,7 @@ export type LinkRefusal = keyof typeof LINK_REFUSALS;
 /**
  * An event of a transport, for logging.
  * @category Transports
- * @experimental
+ * @stable
  */
 export type LinkEvent =
   /**
@@ -227,7 +227,7 @@ export interface PeerStatus {
 /**
  * A snapshot of a transport's state, as plain data.
  * @category Transports
- * @experimental
+ * @stable
  */
 export interface LinkStatus {
   /** The bound `host:port`, or null if no port is open. */

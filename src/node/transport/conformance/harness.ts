@@ -57,7 +57,7 @@ export class Endpoint {
   }
 }
 
-/** What the cases test: a transport over TCP, or `secureTransport` over a pipe. */
+/** The subject of the cases: a transport over TCP, or `secureTransport` over a pipe. */
 export type Subject = { readonly tcp: CreateTcp } | { readonly pipe: CreatePipe };
 
 export type BankOptions = Partial<TcpOptions & Pick<Membership, 'manifest' | 'bank' | 'identity'>>;
