@@ -20,10 +20,9 @@ const schema = defineSchema({
     principal: { type: 'decimal', scale: 2 },
   },
 });
-const random = (length) => crypto.getRandomValues(new Uint8Array(length));
 const mnemonics = ['east', 'north', 'south', 'west'].map((id) => ({
   id,
-  words: keys.generateMnemonic(random(32)),
+  words: keys.generateMnemonic(),
 }));
 const manifest = await setUpConsortium();
 

@@ -4,7 +4,12 @@ import { type Command, Option } from 'commander';
 import type { Bls } from '../crypto/bls/bls.js';
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
-import { type BankSecrets, deriveSecrets, generateMnemonic } from '../crypto/keys/keys.js';
+import {
+  type BankSecrets,
+  deriveSecrets,
+  expectRandomMnemonic,
+  generateMnemonic,
+} from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { type UnlockOptions, unlockKeystore } from '../node/keys/keystore.js';
 import { jsonText } from '../report/files/formats.js';
@@ -67,7 +72,7 @@ export async function newKeystore(
 
 function secretsOf(mnemonic: string, file: string | undefined): BankSecrets {
   try {
-    return deriveSecrets(mnemonic);
+    return deriveSecrets(expectRandomMnemonic(mnemonic));
   } catch (error) {
     if (isConcordatError(error) && file !== undefined) inputError(file, error.message);
     throw error;

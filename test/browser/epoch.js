@@ -47,7 +47,7 @@ export async function runEpoch() {
     ),
     forged: await refusal(() => verifySeal(manifest, { ...seal, canonical: flipped(seal.canonical) })),
     bls: report.cryptography.bls,
-    layers: [hash, merkle.root, loadManifest, ManifestSetup, readSeal, verifyEvidence].every(
+    layers: [hash, merkle.buildTree, loadManifest, ManifestSetup, readSeal, verifyEvidence].every(
       (each) => typeof each === 'function',
     ),
   };

@@ -6,10 +6,9 @@ import { scalar } from '../../src/crypto/groups/scalars.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { leafHash, MerkleTree } from '../../src/crypto/merkle/merkle.js';
-import { combine } from '../../src/crypto/sharing/shamir.js';
 import * as erasure from '../../src/crypto/slices/erasure.js';
 import { Dispersal, deal as dealSlices, type Slice } from '../../src/crypto/slices/slices.js';
-import { codeOf, randomness } from './fixtures/sharing-fixture.js';
+import { codeOf, combine, randomness } from './fixtures/sharing-fixture.js';
 
 describe('bytes of Node’s', () => {
   it('are decoded to copies, as those of the language are: a buffer that is used again changes nothing', () => {

@@ -80,7 +80,7 @@ declare const crypto: { getRandomValues<T extends Uint8Array>(into: T): T };
 /** The declarations that a code fragment in the documentation may assume. */
 const GIVEN = `
 import { ConcordatError, reconcile, type ReconcileOptions } from 'concordat';
-import { bls, keys } from 'concordat/crypto';
+import { keys } from 'concordat/crypto';
 import { Bank, type ChainState, type Input, Manifest, type Output } from 'concordat/protocol';
 import { defineAdversary } from 'concordat/sim';
 declare const options: ReconcileOptions;
@@ -89,7 +89,6 @@ declare const index: number;
 declare const secrets: keys.BankSecrets;
 declare const log: readonly Uint8Array[];
 declare const chain: ChainState;
-declare const loadBls: typeof bls.loadBls;
 declare function appendDurably(entries: readonly Uint8Array[]): Promise<void>;
 declare function link(bank: number): { send(bytes: Uint8Array): void };
 declare function setOrClear(timer: string, after: number | null): void;

@@ -15,9 +15,15 @@ const ran = async (...args: string[]): Promise<string> => {
 };
 
 /** The single-file examples. One process runs them all, so that the package is loaded only once. */
-const MODULES = ['reference-data', 'payments', 'custom-rule', 'hostile', 'schema-migration', 'library'].map(
-  (name) => `${name}.mjs`,
-);
+const MODULES = [
+  'reference-data',
+  'payments',
+  'custom-rule',
+  'hostile',
+  'schema-migration',
+  'library',
+  'own-protocol',
+].map((name) => `${name}.mjs`);
 let printed: ReadonlyMap<string, string>;
 beforeAll(async () => {
   build();
@@ -120,6 +126,18 @@ describe('the examples', () => {
     expect(printed.match(/ honest /g)?.length).toBe(5);
   });
 
+  it('own protocol: in under sixty lines, three batches are certified and opened despite a Byzantine party', () => {
+    const printed = printedBy('own-protocol.mjs');
+    const byzantine = Number(/^round 0: party (\d) is silent and is skipped\n/.exec(printed)![1]);
+    const honest = [0, 1, 2, 3].filter((party) => party !== byzantine).join();
+    expect(printed.match(/^round \d: ".*/gm)).toEqual([
+      `round 0: "Ada bids 120", certified by ${honest}`,
+      `round 1: "Grace bids 135", certified by ${honest}`,
+      `round 2: "Edsger bids 128", certified by ${honest}`,
+    ]);
+    expect(textOf('examples/own-protocol.mjs').trimEnd().split('\n').length).toBeLessThan(60);
+  });
+
   it('import nothing but what the package exports', () => {
     const files = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' });
     expect(
@@ -131,7 +149,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'bank-branches', 'statements'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(11);
+    expect(programs.length).toBe(12);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -120,25 +120,8 @@ export const RFC_9380_EDWARDS25519 = {
   },
 };
 
-/** RFC 9381 B.3 and B.4: examples 16 (try and increment) and 19 (Elligator 2). */
+/** RFC 9381 B.4: example 19 (Elligator 2). */
 export const RFC_9381 = [
-  {
-    suite: 'ECVRF-EDWARDS25519-SHA512-TAI',
-    example: 16,
-    SK: '9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60',
-    PK: 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a',
-    alpha_hex: '',
-    x: '307c83864f2833cb427a2ef1c00a013cfdff2768d980c0a3a520f006904de94f',
-    ctr: 0,
-    H: '91bbed02a99461df1ad4c6564a5f5d829d0b90cfc7903e7a5797bd658abf3318',
-    k_string:
-      '7100f3d9eadb6dc4743b029736ff283f5be494128df128df2817106f345b8594b6d6da2d6fb0b4c0257eb337675d96eab49cf39e66cc2c9547c2bf8b2a6afae4',
-    k: '8a49edbd1492a8ee09766befe50a7d563051bf3406cbffc20a88def030730f0f',
-    'U = k*B': 'aef27c725be964c6a9bf4c45ca8e35df258c1878b838f37d9975523f09034071',
-    'V = k*H': '5016572f71466c646c119443455d6cb9b952f07d060ec8286d678615d55f954f',
-    pi: '8657106690b5526245a92b003bb079ccd1a92130477671f6fc01ad16f26f723f26f8a57ccaed74ee1b190bed1f479d9727d2d0f9b005a6e456a35d4fb0daab1268a1b0db10836d9826a528ca76567805',
-    beta: '90cf1df3b703cce59e2a35b925d411164068269d7b2d29f3301c03dd757876ff66b71dda49d2de59d03450451af026798e8f81cd2e333de5cdf4f3e140fdd8ae',
-  },
   {
     suite: 'ECVRF-EDWARDS25519-SHA512-ELL2',
     example: 19,

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { encodePoint, ORDER } from '../../src/crypto/groups/babyjubjub.js';
-import { linearCombination } from '../../src/crypto/groups/scalars.js';
+import { encodePoint, linearCombination, ORDER } from '../../src/crypto/groups/babyjubjub.js';
 import {
   type ChunkWitness,
   type ColumnRules,

@@ -1,4 +1,6 @@
-import { findInvalid, loadBls, nobleBls } from '../../src/crypto/bls/index.js';
+import { findInvalid } from '../../src/crypto/bls/batch.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
+import { nobleBls } from '../../src/crypto/bls/noble.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 

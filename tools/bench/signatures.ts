@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, sign as nativeSign, verify as nativeVerify } from 'node:crypto';
-import { ell2, tai } from '../../src/crypto/hashes/vrf.js';
+import { ell2 } from '../../src/crypto/hashes/vrf.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
 import { randomBytes } from './random-bytes.js';
@@ -41,32 +41,15 @@ async function ed25519Rows(): Promise<Row[]> {
 async function vrfRows(): Promise<Row[]> {
   const secret = randomBytes('vrf', 0, 32);
   const publicKey = ell2.publicKey(secret);
-  // The input changes from call to call, because the number of attempts of try-and-increment depends on it.
-  const inputs = Array.from({ length: 64 }, (_, i) => randomBytes('alpha', i, 32));
-  const suites = [
-    { by: 'ELL2, which the protocol uses', vrf: ell2 },
-    { by: 'TAI', vrf: tai },
-  ];
+  const input = randomBytes('alpha', 0, 32);
+  const proof = ell2.prove(secret, input);
+  const verify = () => {
+    if (!ell2.verify(publicKey, input, proof)) throw new Error('a good proof failed');
+  };
+  const by = 'ELL2, which the protocol uses';
   return [
-    ...(await timedRows(
-      'VRF, prove',
-      suites.map(({ by, vrf }) => {
-        let call = 0;
-        return { by, run: () => vrf.prove(secret, inputs[call++ % inputs.length]!) };
-      }),
-    )),
-    ...(await timedRows(
-      'VRF, verify',
-      suites.map(({ by, vrf }) => {
-        const proofs = inputs.map((alpha) => vrf.prove(secret, alpha));
-        let call = 0;
-        const run = () => {
-          const which = call++ % inputs.length;
-          if (!vrf.verify(publicKey, inputs[which]!, proofs[which]!)) throw new Error('a good proof failed');
-        };
-        return { by, run };
-      }),
-    )),
+    ...(await timedRows('VRF, prove', [{ by, run: () => ell2.prove(secret, input) }])),
+    ...(await timedRows('VRF, verify', [{ by, run: verify }])),
   ];
 }
 

@@ -1,4 +1,7 @@
-import { type Bls, loadBls, nobleBls, SignatureCollector } from '../../src/crypto/bls/index.js';
+import type { Bls } from '../../src/crypto/bls/bls.js';
+import { SignatureCollector } from '../../src/crypto/bls/certificate.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
+import { nobleBls } from '../../src/crypto/bls/noble.js';
 import { type Ballot, ballotStatement, verifyCertificate } from '../../src/protocol/consensus/certificate.js';
 import { statementDigest } from '../../src/protocol/signing/statement.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';

@@ -8,7 +8,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { bls } from '../../src/crypto/index.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { Node, verifyStore } from '../../src/node/index.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
@@ -19,7 +19,7 @@ import { memoryAfterGc } from './memory.js';
 
 const [epochs = 1000, keepEpochs = 20] = process.argv.slice(2).map(Number);
 const generated = (epoch: number) => datasetsOf({ ...calm, seed: 1, records: 8, divergence: 0.1 }, epoch);
-const suite = defaultSuite(await bls.loadBls());
+const suite = defaultSuite(await loadBls());
 const ids = ['north', 'south', 'east', 'west'];
 const { manifest, secrets } = createConsortium({
   name: 'longevity',

@@ -100,7 +100,7 @@ export function proveEach(batch: readonly KeyWithProof[], proveKey: Bls['proveKe
  * Both backends give the same results. Secret keys are 32 bytes, big-endian, in [1, r). Public keys are 48
  * bytes and signatures 96, in compressed form only. Infinity is rejected as a key and as a signature.
  *
- * Messages are signed as given: put a domain into every message, or wrap the backend with `inNamespace`. Only
+ * Messages are signed as given: the protocol signs only domain-separated digests. Only
  * blst's {@link Bls.sign} and {@link Bls.publicKey} are written to run in constant time. Secret keys may
  * remain in memory.
  */

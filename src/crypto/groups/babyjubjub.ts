@@ -5,26 +5,18 @@ import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { wrongType } from '../encoding/argument.js';
-import { concatBytes, expectAnyBytes, uint64, utf8 } from '../encoding/bytes.js';
+import { concatBytes, uint64, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
-import { ORDER } from './scalar-codec.js';
 
-export { ORDER };
+export { ORDER, scalarFromBytes, WIDE_LENGTH } from './scalars.js';
 
-/** The errors of decoding a point or deriving a scalar. */
-export type GroupError =
-  /** The bytes do not encode a point of the subgroup. */
-  | {
-      readonly code: 'GROUP_POINT_INVALID';
-      readonly reason:
-        | 'not 32 bytes'
-        | 'not canonical, or not on the curve'
-        | 'not in the prime-order subgroup';
-    }
-  /** There are too few bytes to derive a scalar with negligible bias. */
-  | { readonly code: 'GROUP_SCALAR_TOO_SHORT'; readonly least: number; readonly got: number };
+/** The error for bytes that do not encode a point of the subgroup. */
+export type GroupError = {
+  readonly code: 'GROUP_POINT_INVALID';
+  readonly reason: 'not 32 bytes' | 'not canonical, or not on the curve' | 'not in the prime-order subgroup';
+};
 
 /** A point of the prime-order subgroup of Baby Jubjub. */
 export type GroupPoint = EdwardsPoint;
@@ -37,11 +29,6 @@ export const ZERO: GroupPoint = Point.ZERO;
 
 /** The length of an encoded point, in bytes. */
 export const POINT_LENGTH = 32;
-
-/**
- * The minimum input length of {@link scalarFromBytes}, in bytes: 128 bits more than the order, rounded up.
- */
-export const WIDE_LENGTH = 48;
 
 /**
  * Encodes a point in 32 bytes: y little-endian, with the parity of x in the highest bit, as in RFC 8032
@@ -60,7 +47,7 @@ export const isPoint = (value: unknown): value is GroupPoint => value instanceof
  * @throws {@link GroupError} `GROUP_POINT_INVALID`.
  */
 export function decodePoint(bytes: Uint8Array): GroupPoint {
-  const refuse = (reason: Extract<GroupError, { code: 'GROUP_POINT_INVALID' }>['reason']): never => {
+  const refuse = (reason: GroupError['reason']): never => {
     throw new ConcordatError<GroupError>(
       { code: 'GROUP_POINT_INVALID', reason },
       `not a group element: ${reason}`,
@@ -74,20 +61,6 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
     return refuse('not canonical, or not on the curve');
   }
   return isInPrimeSubgroup(point) ? point : refuse('not in the prime-order subgroup');
-}
-
-/**
- * Reduces at least {@link WIDE_LENGTH} uniform bytes, big-endian, to a scalar. With 384 bits or more the
- * result is within 2^-128 of uniform; 32 bytes would be visibly biased. Not constant-time.
- * @throws {@link GroupError} `GROUP_SCALAR_TOO_SHORT`.
- */
-export function scalarFromBytes(wide: Uint8Array): bigint {
-  if (expectAnyBytes(wide, 'wide').length < WIDE_LENGTH)
-    throw new ConcordatError<GroupError>(
-      { code: 'GROUP_SCALAR_TOO_SHORT', least: WIDE_LENGTH, got: wide.length },
-      `a scalar takes at least ${WIDE_LENGTH} bytes, got ${wide.length}`,
-    );
-  return bytesToNumberBE(wide) % ORDER;
 }
 
 /**
@@ -114,4 +87,17 @@ export function hashToGroup(label: string): GroupPoint {
     }
     if (!point.is0()) return Point.fromAffine(point.toAffine());
   }
+}
+
+/**
+ * Returns Σ scalars[i]·points[i] for scalars that may be secret, using noble's constant-time multiplication.
+ * noble rejects the scalar 0, so a zero is multiplied as 1 and the product discarded. Skipping the term would
+ * reveal through timing which values are zero.
+ */
+export function linearCombination(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
+  return points.reduce((sum, point, i) => {
+    const isZero = scalars[i] === 0n;
+    const product = point.multiply(isZero ? 1n : scalars[i]!);
+    return sum.add(isZero ? ZERO : product);
+  }, ZERO);
 }

@@ -1,8 +1,29 @@
-// The scalars of Baby Jubjub: their codec, polynomials and interpolation over them, and linear combinations of points.
+// Arithmetic on the scalars of Baby Jubjub: polynomials and interpolation. This file does not import the curve, so
+// that secret sharing bundles without it.
 import { Field } from '@noble/curves/abstract/modular.js';
-import { type GroupPoint, ORDER, ZERO } from './babyjubjub.js';
+import { bytesToNumberBE } from '@noble/curves/utils.js';
+import { expectAnyBytes } from '../encoding/bytes.js';
+import { ConcordatError } from '../encoding/error.js';
+import { ORDER } from './scalar-codec.js';
 
-export { isScalar, SCALAR_LENGTH, scalar } from './scalar-codec.js';
+export { isScalar, ORDER, SCALAR_LENGTH, scalar } from './scalar-codec.js';
+
+/** The minimum input length of {@link scalarFromBytes}, in bytes: 128 bits more than the order, rounded up. */
+export const WIDE_LENGTH = 48;
+
+/**
+ * Reduces at least {@link WIDE_LENGTH} uniform bytes, big-endian, to a scalar. With 384 bits or more the
+ * result is within 2^-128 of uniform; 32 bytes would be visibly biased. Not constant-time.
+ * @throws `GROUP_SCALAR_TOO_SHORT`.
+ */
+export function scalarFromBytes(wide: Uint8Array): bigint {
+  if (expectAnyBytes(wide, 'wide').length < WIDE_LENGTH)
+    throw new ConcordatError(
+      { code: 'GROUP_SCALAR_TOO_SHORT', least: WIDE_LENGTH, got: wide.length },
+      `a scalar takes at least ${WIDE_LENGTH} bytes, got ${wide.length}`,
+    );
+  return bytesToNumberBE(wide) % ORDER;
+}
 
 /** The field of the scalars of Baby Jubjub: integers modulo the prime {@link ORDER}. */
 const scalars = Field(ORDER);
@@ -64,16 +85,3 @@ export class Interpolation {
 /** Σ weights[i]·values[i] modulo {@link ORDER}. */
 export const weightedSum = (weights: readonly bigint[], values: readonly bigint[]): bigint =>
   scalars.create(weights.reduce((sum, weight, i) => sum + weight * values[i]!, 0n));
-
-/**
- * Returns Σ scalars[i]·points[i] for scalars that may be secret, using noble's constant-time multiplication.
- * noble rejects the scalar 0, so a zero is multiplied as 1 and the product discarded. Skipping the term would
- * reveal through timing which values are zero.
- */
-export function linearCombination(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
-  return points.reduce((sum, point, i) => {
-    const isZero = scalars[i] === 0n;
-    const product = point.multiply(isZero ? 1n : scalars[i]!);
-    return sum.add(isZero ? ZERO : product);
-  }, ZERO);
-}

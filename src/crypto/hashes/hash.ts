@@ -243,6 +243,22 @@ export const HASH_DOMAINS = [
   'cosignature',
   /** Values and identifiers that a simulation derives. */
   'simulation',
+  /** The public `hash`: the caller's domain, then the caller's parts. Public BLS signatures sign this digest. */
+  'application',
+  /**
+   * Three parts: the id of a caller's committee, from domain, threshold and keys. Two, which a member signs:
+   * that id and a message.
+   */
+  'application-committee',
+  /**
+   * Two parts: the first seed of a caller's election, from domain and seed. Three: a leader's VRF input, from
+   * seed, round and view.
+   */
+  'application-election',
+  /** The context of a caller's dispersal: domain and context. */
+  'application-slices',
+  /** One part: the checksum of a share or fragment, or the id of coded data. Three: a split secret's tag. */
+  'piece',
 ] as const;
 
 /** The name of a hash domain: one of {@link HASH_DOMAINS}. */
@@ -306,14 +322,6 @@ function writeLength(length: number, memory: Uint8Array, at: number): void {
  *
  * @returns 32 bytes
  * @throws `BytesError` `BYTES_NOT_BYTES` for a part that is not a Uint8Array, or an unknown domain.
- * @example
- * ```ts
- * import { hash } from 'concordat/crypto';
- *
- * const digest = hash('record', Uint8Array.of(1, 2), Uint8Array.of(3));
- * const splitOtherwise = hash('record', Uint8Array.of(1), Uint8Array.of(2, 3));
- * console.log(digest.length, digest.every((byte, i) => byte === splitOtherwise[i])); // 32 false
- * ```
  */
 export function hash(domain: HashDomain, ...parts: Uint8Array[]): Uint8Array {
   const prefix = prefixOf(domain, parts);

@@ -11,15 +11,11 @@ export const PROOF_LENGTH = 80;
 /** The length of an output `beta` in bytes, one SHA-512 digest. RFC 9381 §5.5, hLen. */
 export const OUTPUT_LENGTH = 64;
 
-/** The errors of {@link Vrf.prove} and {@link Vrf.proofToHash}, besides `BytesError` for a malformed key. */
-export type VrfError =
-  /** The proof is malformed. */
-  | {
-      readonly code: 'VRF_PROOF_INVALID';
-      readonly reason: 'not 80 bytes' | 'Gamma is not a point' | 's is not below q';
-    }
-  /** No curve point was found for the input. This happens only with `tai`, for one input in 2^256. */
-  | { readonly code: 'VRF_INPUT_NOT_ENCODABLE' };
+/** The error of {@link Vrf.proofToHash} for a malformed proof. */
+export type VrfError = {
+  readonly code: 'VRF_PROOF_INVALID';
+  readonly reason: 'not 80 bytes' | 'Gamma is not a point' | 's is not below q';
+};
 
 /**
  * A verifiable random function: ECVRF of RFC 9381 on edwards25519. Only the holder of the secret key can
@@ -49,8 +45,7 @@ export interface Vrf {
   publicKey(secretKey: Uint8Array): Uint8Array;
   /**
    * Creates the proof for `alpha`, {@link PROOF_LENGTH} bytes, deterministically (§5.1).
-   * @throws `BytesError` if the secret key is not 32 bytes or `alpha` is not bytes; {@link VrfError}
-   * `VRF_INPUT_NOT_ENCODABLE`.
+   * @throws `BytesError` if the secret key is not 32 bytes or `alpha` is not bytes.
    */
   prove(secretKey: Uint8Array, alpha: Uint8Array): Uint8Array;
   /**
@@ -68,9 +63,6 @@ export interface Vrf {
 
 const { Point } = ed25519;
 const { Fn } = Point;
-
-/** §5.5: ECVRF_encode_to_curve of one suite; `undefined` when there is no point for the input. */
-type EncodeToCurve = (salt: Uint8Array, alpha: Uint8Array) => EdwardsPoint | undefined;
 
 /**
  * An expanded secret key (RFC 8032 §5.1.5): `head` holds the scalar x, and `prefix` is the key for nonces.
@@ -110,115 +102,87 @@ function decodeProof(pi: Uint8Array): Proof | VrfError {
   return { gamma, c, s };
 }
 
-function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve): Vrf {
-  /** §5.4.3: the first cLen = 16 bytes of a hash over all five points, the public key first. */
-  const challenge = (...points: Uint8Array[]): Uint8Array =>
-    sha512(concatBytes(Uint8Array.of(suiteString, 0x02), ...points, Uint8Array.of(0x00))).slice(0, 16);
+/** §5.5: the suite_string. */
+const SUITE = 0x04;
 
-  /** §5.2 steps 4 to 6. The cofactor removes the small-order part a prover may have added to Gamma. */
-  const output = (gamma: EdwardsPoint): Uint8Array =>
-    sha512(
-      concatBytes(Uint8Array.of(suiteString, 0x03), gamma.clearCofactor().toBytes(), Uint8Array.of(0x00)),
-    );
+const ENCODING_DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(SUITE));
 
-  /** §5.4.2.2: the nonce is bound to key and input, so that no two challenges ever share one. */
-  const nonce = (prefix: Uint8Array, hString: Uint8Array): bigint => {
-    const input = concatBytes(prefix, hString);
-    const wide = sha512(input);
-    const k = Fn.create(bytesToNumberLE(wide));
-    eraseBytes(input, wide);
-    return k;
-  };
+/** §5.4.1.2: encodes an input to the curve by RFC 9380, without retries that depend on the input. */
+const encodeToCurve = (salt: Uint8Array, alpha: Uint8Array): EdwardsPoint =>
+  ed25519_hasher.encodeToCurve(concatBytes(salt, alpha), { DST: ENCODING_DST });
 
-  /** §5.1 ECVRF_prove. */
-  const proofOf = (
-    { scalar: x, prefix, pointBytes: publicKey }: ExtendedKey,
-    alpha: Uint8Array,
-  ): Uint8Array => {
+/** §5.4.3: the first cLen = 16 bytes of a hash over all five points, the public key first. */
+const challenge = (...points: Uint8Array[]): Uint8Array =>
+  sha512(concatBytes(Uint8Array.of(SUITE, 0x02), ...points, Uint8Array.of(0x00))).slice(0, 16);
+
+/** §5.2 steps 4 to 6. The cofactor removes the small-order part a prover may have added to Gamma. */
+const output = (gamma: EdwardsPoint): Uint8Array =>
+  sha512(concatBytes(Uint8Array.of(SUITE, 0x03), gamma.clearCofactor().toBytes(), Uint8Array.of(0x00)));
+
+/** §5.4.2.2: the nonce is bound to key and input, so that no two challenges ever share one. */
+const nonce = (prefix: Uint8Array, hString: Uint8Array): bigint => {
+  const input = concatBytes(prefix, hString);
+  const wide = sha512(input);
+  const k = Fn.create(bytesToNumberLE(wide));
+  eraseBytes(input, wide);
+  return k;
+};
+
+/** §5.1 ECVRF_prove. */
+const proofOf = (
+  { scalar: x, prefix, pointBytes: publicKey }: ExtendedKey,
+  alpha: Uint8Array,
+): Uint8Array => {
+  const h = encodeToCurve(publicKey, alpha);
+  const hString = h.toBytes();
+  const gamma = h.multiply(x);
+  const k = nonce(prefix, hString);
+  const u = Point.BASE.multiply(k).toBytes();
+  const v = h.multiply(k).toBytes();
+  const cString = challenge(publicKey, hString, gamma.toBytes(), u, v);
+  const s = Fn.create(k + bytesToNumberLE(cString) * x);
+  return concatBytes(gamma.toBytes(), cString, numberToBytesLE(s, 32));
+};
+
+/** ECVRF-EDWARDS25519-SHA512-ELL2, the suite that RFC 9381 recommends. */
+export const ell2: Vrf = {
+  suite: 'ECVRF-EDWARDS25519-SHA512-ELL2',
+
+  publicKey(secretKey) {
+    return ed25519.getPublicKey(expectBytes(secretKey, 32, 'secretKey'));
+  },
+
+  prove(secretKey, alpha) {
+    expectBytes(secretKey, 32, 'secretKey');
+    expectAnyBytes(alpha, 'alpha');
+    const key = ed25519.utils.getExtendedPublicKey(secretKey);
+    try {
+      return proofOf(key, alpha);
+    } finally {
+      eraseBytes(key.head, key.prefix);
+    }
+  },
+
+  verify(publicKey, alpha, pi) {
+    if (!(publicKey instanceof Uint8Array) || !(alpha instanceof Uint8Array)) return null;
+    const y = stringToPoint(publicKey);
+    // §5.4.5: under a key of small order every input could be given several outputs, or the same one for all.
+    if (!y || y.isSmallOrder()) return null;
+    const proof = decodeProof(pi);
+    if ('code' in proof) return null;
+    const { gamma, c, s } = proof;
     const h = encodeToCurve(publicKey, alpha);
-    if (!h)
-      throw new ConcordatError<VrfError>(
-        { code: 'VRF_INPUT_NOT_ENCODABLE' },
-        'no curve point for this input',
-      );
-    const hString = h.toBytes();
-    const gamma = h.multiply(x);
-    const k = nonce(prefix, hString);
-    const u = Point.BASE.multiply(k).toBytes();
-    const v = h.multiply(k).toBytes();
-    const cString = challenge(publicKey, hString, gamma.toBytes(), u, v);
-    const s = Fn.create(k + bytesToNumberLE(cString) * x);
-    return concatBytes(gamma.toBytes(), cString, numberToBytesLE(s, 32));
-  };
+    // All scalars here are public, so the faster variable-time multiplications are safe.
+    const u = Point.BASE.multiplyUnsafe(s).subtract(y.multiplyUnsafe(c));
+    const v = mulAddUnsafe(Point, [h, gamma.negate()], [s, c]);
+    const expected = challenge(publicKey, h.toBytes(), gamma.toBytes(), u.toBytes(), v.toBytes());
+    return equalBytes(expected, pi.subarray(32, 48)) ? output(gamma) : null;
+  },
 
-  return {
-    suite,
-
-    publicKey(secretKey) {
-      return ed25519.getPublicKey(expectBytes(secretKey, 32, 'secretKey'));
-    },
-
-    prove(secretKey, alpha) {
-      expectBytes(secretKey, 32, 'secretKey');
-      expectAnyBytes(alpha, 'alpha');
-      const key = ed25519.utils.getExtendedPublicKey(secretKey);
-      try {
-        return proofOf(key, alpha);
-      } finally {
-        eraseBytes(key.head, key.prefix);
-      }
-    },
-
-    verify(publicKey, alpha, pi) {
-      if (!(publicKey instanceof Uint8Array) || !(alpha instanceof Uint8Array)) return null;
-      const y = stringToPoint(publicKey);
-      // §5.4.5: under a key of small order every input could be given several outputs, or the same one for all.
-      if (!y || y.isSmallOrder()) return null;
-      const proof = decodeProof(pi);
-      if ('code' in proof) return null;
-      const { gamma, c, s } = proof;
-      const h = encodeToCurve(publicKey, alpha);
-      if (!h) return null;
-      // All scalars here are public, so the faster variable-time multiplications are safe.
-      const u = Point.BASE.multiplyUnsafe(s).subtract(y.multiplyUnsafe(c));
-      const v = mulAddUnsafe(Point, [h, gamma.negate()], [s, c]);
-      const expected = challenge(publicKey, h.toBytes(), gamma.toBytes(), u.toBytes(), v.toBytes());
-      return equalBytes(expected, pi.subarray(32, 48)) ? output(gamma) : null;
-    },
-
-    proofToHash(pi) {
-      const proof = decodeProof(pi);
-      if ('code' in proof)
-        throw new ConcordatError<VrfError>(proof, `VRF proof refused: ${JSON.stringify(proof)}`);
-      return output(proof.gamma);
-    },
-  };
-}
-
-/**
- * §5.4.1.1 ECVRF_encode_to_curve_try_and_increment. Do not use it for secret inputs: the number of tries
- * depends on `alpha`.
- */
-function tryAndIncrement(salt: Uint8Array, alpha: Uint8Array): EdwardsPoint | undefined {
-  for (let counter = 0; counter < 256; counter++) {
-    const candidate = sha512(
-      concatBytes(Uint8Array.of(0x03, 0x01), salt, alpha, Uint8Array.of(counter, 0x00)),
-    ).subarray(0, 32);
-    const point = stringToPoint(candidate)?.clearCofactor();
-    if (point && !point.is0()) return point;
-  }
-  return undefined;
-}
-
-const ELL2_DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(0x04));
-
-/**
- * ECVRF-EDWARDS25519-SHA512-ELL2 (suite 0x04), the recommended suite. It encodes inputs to the curve by RFC
- * 9380 (§5.4.1.2), without input-dependent retries.
- */
-export const ell2: Vrf = ecvrf('ECVRF-EDWARDS25519-SHA512-ELL2', 0x04, (salt, alpha) =>
-  ed25519_hasher.encodeToCurve(concatBytes(salt, alpha), { DST: ELL2_DST }),
-);
-
-/** ECVRF-EDWARDS25519-SHA512-TAI, suite 0x03: inputs are encoded by try and increment, for public inputs only. */
-export const tai: Vrf = ecvrf('ECVRF-EDWARDS25519-SHA512-TAI', 0x03, tryAndIncrement);
+  proofToHash(pi) {
+    const proof = decodeProof(pi);
+    if ('code' in proof)
+      throw new ConcordatError<VrfError>(proof, `VRF proof refused: ${JSON.stringify(proof)}`);
+    return output(proof.gamma);
+  },
+};

@@ -15,16 +15,6 @@ import { nativeEd25519 } from './identity-native.js';
  *
  * Messages are signed as given, so callers must put a domain into each. Signing in JavaScript is not guaranteed to be
  * constant-time, because the secret scalar is a bigint. Secret keys may remain in memory.
- *
- * @example
- * ```ts
- * import { identity } from 'concordat/crypto';
- *
- * const secret = crypto.getRandomValues(new Uint8Array(32));
- * const message = Uint8Array.of(1, 2, 3);
- * const signature = identity.sign(secret, message);
- * console.log(identity.verify(identity.publicKey(secret), message, signature)); // true
- * ```
  */
 export const identity = {
   /**

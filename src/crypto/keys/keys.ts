@@ -1,5 +1,5 @@
 import { ed25519, x25519 } from '@noble/curves/ed25519.js';
-import { entropyToMnemonic, mnemonicToSeedSync, validateMnemonic } from '@scure/bip39';
+import { entropyToMnemonic, mnemonicToEntropy, mnemonicToSeedSync, validateMnemonic } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 import { deriveSeedTree } from 'micro-key-producer/bls.js';
 import { HDKey } from 'micro-key-producer/slip10.js';
@@ -7,6 +7,7 @@ import type { Bls } from '../bls/bls.js';
 import { expectFunction, expectObject } from '../encoding/argument.js';
 import { copyBytes, type Erasable, eraseBytes, erasedError, expectBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
+import { expectRandom } from './entropy.js';
 import { identity } from './identity.js';
 
 /** The errors of deriving or reading secrets. They never contain a word of the mnemonic. */
@@ -53,6 +54,8 @@ const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
  * Erasure is best effort: the garbage collector copies objects and does not clear freed memory, and strings
  * and bigints cannot be overwritten. Any code in the same process can call the getters, including an
  * inspector that is configured to do so.
+ *
+ * @stable
  */
 export class BankSecrets implements SecretBytes {
   readonly #bytes: SecretBytes;
@@ -96,6 +99,7 @@ export class BankSecrets implements SecretBytes {
   /**
    * Registers an object derived from these secrets, such as a key, to be erased with them. It is held weakly.
    * @throws {@link KeysError} `KEYS_ERASED`, `ArgumentError`
+   * @internal
    */
   alsoErase(made: Erasable): void {
     this.#expectSecrets();
@@ -103,8 +107,8 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Erases the secrets, every copy that a getter returned, and the objects registered with
-   * {@link BankSecrets.alsoErase}. Later access throws. Call it last, because copies that are still in use become
+   * Erases the secrets, every copy that a getter returned, and the keys that the library derived from
+   * them. Later access throws. Call it last, because copies that are still in use become
    * zeros. It cannot reach copies of copies, or those held by libraries and the runtime. A second call does
    * nothing.
    */
@@ -192,7 +196,10 @@ export class BankSecrets implements SecretBytes {
   }
 }
 
-/** The public keys that a bank publishes in the manifest. */
+/**
+ * The public keys that a bank publishes in the manifest.
+ * @stable
+ */
 export interface BankPublicKeys {
   /** The BLS key: a compressed point of G1, 48 bytes. */
   readonly bls: Uint8Array;
@@ -216,16 +223,7 @@ export function generateMnemonic(entropy: Uint8Array): string {
   return entropyToMnemonic(expectBytes(entropy, 32, 'entropy'), wordlist);
 }
 
-/**
- * Derives all secrets of a bank from its mnemonic, along {@link KEY_PATHS}. Takes about 30 ms. It erases the
- * seed and its temporary copies, but cannot reach the intermediate nodes inside the libraries.
- *
- * A wrong passphrase gives different keys, not an error.
- * @param mnemonic 24 English words in lower case, separated by single spaces
- * @throws {@link KeysError} `KEYS_MNEMONIC_INVALID`, also for 12 to 21 words, which hold less than 256 bits;
- * `KEYS_PASSPHRASE_INVALID` for a passphrase with a lone surrogate.
- */
-export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
+function expectMnemonic(mnemonic: string): void {
   // The library's errors quote the unknown word, so they are neither rethrown nor attached as a cause.
   if (
     typeof mnemonic !== 'string' ||
@@ -236,6 +234,35 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
       { code: 'KEYS_MNEMONIC_INVALID' },
       'a mnemonic is 24 English words of BIP-39, lower case, one space between them, with a right checksum',
     );
+}
+
+/**
+ * Returns a mnemonic that a user supplied, unless its entropy is degenerate, as in the test mnemonic
+ * "abandon abandon … art".
+ * @throws {@link KeysError} `KEYS_MNEMONIC_INVALID`, or `RANDOMNESS_DEGENERATE`.
+ */
+export function expectRandomMnemonic(mnemonic: string): string {
+  expectMnemonic(mnemonic);
+  const entropy = mnemonicToEntropy(mnemonic, wordlist);
+  try {
+    expectRandom(entropy, 'mnemonic');
+    return mnemonic;
+  } finally {
+    eraseBytes(entropy);
+  }
+}
+
+/**
+ * Derives all secrets of a bank from its mnemonic, along {@link KEY_PATHS}. Takes about 30 ms. It erases the
+ * seed and its temporary copies, but cannot reach the intermediate nodes inside the libraries.
+ *
+ * A wrong passphrase gives different keys, not an error.
+ * @param mnemonic 24 English words in lower case, separated by single spaces
+ * @throws {@link KeysError} `KEYS_MNEMONIC_INVALID`, also for 12 to 21 words, which hold less than 256 bits;
+ * `KEYS_PASSPHRASE_INVALID` for a passphrase with a lone surrogate.
+ */
+export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
+  expectMnemonic(mnemonic);
   if (typeof passphrase !== 'string' || !passphrase.isWellFormed())
     throw new ConcordatError<KeysError>(
       { code: 'KEYS_PASSPHRASE_INVALID' },

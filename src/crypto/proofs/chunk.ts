@@ -1,8 +1,7 @@
 // The relation that `circuits/main.circom` proves for one chunk of 32 rows and two columns, in TypeScript.
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
-import { decodePoint, encodePoint, type GroupPoint, ORDER } from '../groups/babyjubjub.js';
-import { linearCombination } from '../groups/scalars.js';
+import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';
 import { proofError } from './error.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';

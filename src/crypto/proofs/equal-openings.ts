@@ -1,7 +1,12 @@
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes, uint64 } from '../encoding/bytes.js';
-import { encodePoint, type GroupPoint, ORDER, scalarFromBytes } from '../groups/babyjubjub.js';
-import { linearCombination } from '../groups/scalars.js';
+import {
+  encodePoint,
+  type GroupPoint,
+  linearCombination,
+  ORDER,
+  scalarFromBytes,
+} from '../groups/babyjubjub.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { pedersen } from '../sharing/basis.js';
 

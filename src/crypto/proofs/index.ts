@@ -1,4 +1,4 @@
-// The `proofs` namespace of `concordat/crypto`: proofs that a Pedersen commitment hides the statistics of
+// Zero-knowledge proofs that a Pedersen commitment hides the statistics of
 // committed rows. The composition is our own. Rows are split into chunks with one Groth16 proof each
 // (chunk.ts, groth16.ts), and a Schnorr proof links the chunks' commitments to the bank's
 // (equal-openings.ts). circuits/README.md has the exact statement.

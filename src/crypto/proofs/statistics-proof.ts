@@ -3,8 +3,15 @@ import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
-import { decodePoint, encodePoint, ORDER, POINT_LENGTH, ZERO } from '../groups/babyjubjub.js';
-import { isScalar, linearCombination, scalar } from '../groups/scalars.js';
+import {
+  decodePoint,
+  encodePoint,
+  linearCombination,
+  ORDER,
+  POINT_LENGTH,
+  ZERO,
+} from '../groups/babyjubjub.js';
+import { isScalar, scalar } from '../groups/scalars.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { feldman } from '../sharing/basis.js';
 import {

@@ -6,11 +6,12 @@ import {
   encodePoint,
   type GroupPoint,
   hashToGroup,
+  linearCombination,
   ORDER,
   scalarFromBytes,
 } from '../groups/babyjubjub.js';
 import { MAX_VALUES } from '../groups/scalar-codec.js';
-import { isScalar, linearCombination } from '../groups/scalars.js';
+import { isScalar } from '../groups/scalars.js';
 
 export { MAX_VALUES, ORDER };
 

@@ -1,8 +1,7 @@
 import { expectObject } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { scalarFromBytes, WIDE_LENGTH } from '../groups/babyjubjub.js';
-import { evaluate, isScalar, lagrangeAtZero, weightedSum } from '../groups/scalars.js';
+import { evaluate, isScalar, lagrangeAtZero, scalarFromBytes, WIDE_LENGTH } from '../groups/scalars.js';
 
 /** The errors of splitting or combining. They never contain a secret or a share. */
 export type ShamirError =
@@ -20,9 +19,7 @@ export type ShamirError =
   /** The share at position `which` has an x outside 1 … {@link MAX_SHARES}. */
   | { readonly code: 'SHAMIR_X_OUT_OF_RANGE'; readonly which: number }
   /** Two shares have the same x. */
-  | { readonly code: 'SHAMIR_X_TWICE'; readonly x: number }
-  /** The share at position `which` has a y that is not a bigint in [0, order). */
-  | { readonly code: 'SHAMIR_Y_OUT_OF_RANGE'; readonly which: number };
+  | { readonly code: 'SHAMIR_X_TWICE'; readonly x: number };
 
 function shamirError(detail: ShamirError): never {
   throw new ConcordatError<ShamirError>(detail, messageOf(detail));
@@ -91,7 +88,7 @@ export function polynomialOf(secret: bigint, threshold: number, randomness: Uint
  * against unbounded computing power. A zero leading coefficient is allowed, because excluding it would leak
  * information.
  *
- * Holders cannot check their shares; use `sharing` if the dealer is untrusted. The arithmetic is not
+ * Holders cannot check their shares; use verifiable-sharing.ts if the dealer is untrusted. The arithmetic is not
  * constant-time, and the secret and coefficients are bigints that cannot be erased.
  *
  * @throws {@link ShamirError} `SHAMIR_BAD_THRESHOLD` or `SHAMIR_SECRET_OUT_OF_RANGE`; `BytesError`
@@ -126,28 +123,4 @@ export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
     seen.add(x);
   }
   return lagrangeAtZero(xs);
-}
-
-/**
- * Reconstructs a secret from exactly `threshold` shares. More are rejected, because this function could not
- * resolve a disagreement between them.
- *
- * Shares are not verified: a holder who supplies a wrong share can change the result at will.
- *
- * @throws {@link ShamirError} `SHAMIR_WRONG_COUNT`, `SHAMIR_X_OUT_OF_RANGE`, `SHAMIR_X_TWICE` or
- * `SHAMIR_Y_OUT_OF_RANGE`.
- */
-export function combine(shares: readonly Share[], threshold: number): bigint {
-  const given: readonly Share[] = Array.isArray(shares) ? shares : [];
-  expectCount(given.length, threshold);
-  const weights = weightsAt(
-    Array.from(given, (share) => share?.x),
-    threshold,
-  );
-  const bad = given.findIndex((share) => !isScalar(share.y));
-  if (bad >= 0) shamirError({ code: 'SHAMIR_Y_OUT_OF_RANGE', which: bad });
-  return weightedSum(
-    weights,
-    given.map((share) => share.y),
-  );
 }

@@ -4,15 +4,15 @@
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { decodePoint, encodePoint, type GroupPoint, isPoint, WIDE_LENGTH } from '../groups/babyjubjub.js';
 import {
-  addScalars,
-  evaluate,
-  Interpolation,
-  isScalar,
+  decodePoint,
+  encodePoint,
+  type GroupPoint,
+  isPoint,
   linearCombination,
-  weightedSum,
-} from '../groups/scalars.js';
+  WIDE_LENGTH,
+} from '../groups/babyjubjub.js';
+import { addScalars, evaluate, Interpolation, isScalar, weightedSum } from '../groups/scalars.js';
 import type { Basis } from './basis.js';
 import { MAX_VALUES } from './pedersen.js';
 import {

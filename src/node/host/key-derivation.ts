@@ -8,18 +8,6 @@ const SCRYPT_BLOCK_BYTES = 1024;
 /**
  * Derives keystore keys in the thread pool of Node.js, so that timers and links keep running meanwhile. Pass
  * it to `openBankKeystoreWith` or `decryptKeystoreWith`.
- *
- * @example
- * ```ts
- * import { readFileSync } from 'node:fs';
- * import { bls, keys } from 'concordat/crypto';
- * import { nodeKeyDerivation } from 'concordat/node';
- *
- * const document = JSON.parse(readFileSync('bank-a.keystore.json', 'utf8'));
- * const backend = await bls.loadBls();
- * const password = 'correct horse battery';
- * const secrets = await keys.openBankKeystoreWith(nodeKeyDerivation, document, password, backend);
- * ```
  */
 export const nodeKeyDerivation: KeyDerivation = async (request) => {
   const { password, salt, length } = request;

@@ -1,4 +1,4 @@
-import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
+import { uint64 } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
   decode,
@@ -11,6 +11,7 @@ import {
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { firstSchedule, nextSchedule } from '../../crypto/hashes/leader-schedule.js';
 import type { Suite } from '../signing/suite.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
@@ -100,7 +101,10 @@ export function genesisChain(manifest: Manifest): ChainState {
     epoch: 0,
     parent: manifest.consortiumId,
     seed: genesisSeed,
-    schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
+    schedule: firstSchedule(
+      genesisSeed,
+      manifest.banks.map((bank) => bank.vrf),
+    ),
     disclosurePenalties: manifest.banks.map(() => 0),
   };
 }
@@ -141,16 +145,14 @@ const decayed = (penalty: number): number => penalty - Math.ceil(penalty / 8);
  */
 export function nextChain(chain: ChainState, link: ChainLink): ChainState {
   const epoch = chain.epoch + 1;
-  const seed = hash('epoch-seed', uint64(epoch), link.leaderOutput);
-  const drawn = ordered(chain.schedule.map((_, bank) => hash('ticket', seed, uint64(bank))));
-  const failed = new Set(chain.schedule.slice(0, link.view));
+  const { seed, schedule } = nextSchedule(chain.schedule, link.view, epoch, link.leaderOutput);
   const unopened = new Map(link.inputs.map((bank, place) => [bank, link.unopened[place]!]));
   const overrides = link.overrides ?? chain.overrides;
   return {
     epoch,
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
     seed,
-    schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
+    schedule,
     disclosurePenalties: chain.disclosurePenalties.map(
       (penalty, bank) => decayed(penalty) + (unopened.get(bank) ?? 0),
     ),
@@ -161,14 +163,6 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
 /** Returns the hash that links the next epoch to this sealed one. */
 export function parentOf(epoch: number, value: Uint8Array, resultRoot: Uint8Array): Uint8Array {
   return hash('parent', uint64(epoch), value, resultRoot);
-}
-
-/** Returns the indices of the given byte strings in ascending order of the strings. */
-function ordered(numbers: readonly Uint8Array[]): number[] {
-  return numbers
-    .map((number, bank) => ({ number, bank }))
-    .sort((a, b) => compareBytes(a.number, b.number) || a.bank - b.bank)
-    .map(({ bank }) => bank);
 }
 
 /** Returns the leader of a view: entry `view` mod n of the schedule. */

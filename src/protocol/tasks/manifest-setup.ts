@@ -100,7 +100,7 @@ export interface ManifestSetupOptions {
  * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema, records: 100_000 };
  *
  * // One process plays all four banks here. Real banks each run one setup, and send each other the documents.
- * const newSecrets = () => keys.deriveSecrets(keys.generateMnemonic(crypto.getRandomValues(new Uint8Array(32))));
+ * const newSecrets = () => keys.deriveSecrets(keys.generateMnemonic());
  * const setups = await Promise.all(terms.banks.map((bank) => ManifestSetup.start({ ...terms, bank, secrets: newSecrets() })));
  * const published = setups.map((setup) => setup.keys);
  * const reveals = setups.map((setup) => setup.reveal(published));

@@ -10,7 +10,7 @@ import { build, concordat as inProcess, spawned } from '../built.js';
 import { Folder } from '../folder.js';
 
 const password = 'correct horse battery';
-const mnemonic = generateMnemonic(Uint8Array.from({ length: 32 }, (_, i) => 255 - i));
+const mnemonic = generateMnemonic(Uint8Array.from({ length: 32 }, (_, i) => i ** 3 + 7));
 
 let folder: Folder;
 beforeAll(build);
@@ -170,6 +170,11 @@ describe('keygen', () => {
       'words that are none',
       () => ['--mnemonic-file', folder.write('m', 'hunter2 words')],
       /m: a mnemonic is 24/,
+    ],
+    [
+      'a test mnemonic',
+      () => ['--mnemonic-file', folder.write('m', generateMnemonic(new Uint8Array(32)))],
+      /m: "mnemonic" must come from a secure random source/,
     ],
     ['too many words', () => ['--mnemonic-file', folder.write('m', 'zoo '.repeat(2000))], /larger than 4096/],
     ['a directory for words', () => ['--mnemonic-file', folder.path], /it is a directory|larger than/],

@@ -1,10 +1,8 @@
 // RFC 9380, appendix J.10: hashing to BLS12-381 G2.
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, test } from 'vitest';
-import { POSSESSION_DST, SIGNATURE_DST } from '../../../src/crypto/bls/core.js';
+import { hashToPoint, POSSESSION_DST, SIGNATURE_DST } from '../../../src/crypto/bls/core.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { bls } from '../../../src/crypto/index.js';
-import { codeOf } from '../../code-of.js';
 import { describeWithExternalData, readExternal } from '../../external-data.js';
 import { RFC_9380_G2 } from '../../vectors/known-answers.js';
 
@@ -22,7 +20,7 @@ const coordinate = (text: string): { c0: bigint; c1: bigint } => {
 
 function testSuites(ro: Suite, nu: Suite): void {
   test.each(ro.vectors)('hash_to_curve, message of "$msg"', ({ msg, P }) => {
-    const { x, y } = bls12_381.G2.Point.fromBytes(bls.hashToG2(utf8(msg), ro.dst)).toAffine();
+    const { x, y } = hashToPoint(utf8(msg), ro.dst).toAffine();
     expect({ x, y }).toEqual({ x: coordinate(P.x), y: coordinate(P.y) });
   });
 
@@ -47,15 +45,8 @@ describe('hash to G2', () => {
   test('another domain gives another point', () => {
     const message = utf8('message');
     const points = [SIGNATURE_DST, POSSESSION_DST, RFC_9380_G2.RO.dst].map((dst) =>
-      toHex(bls.hashToG2(message, dst)),
+      toHex(hashToPoint(message, dst).toBytes()),
     );
     expect(new Set(points).size).toBe(3);
   });
-
-  test.each(['', 'x'.repeat(256), 'é'.repeat(128), '\ud800', undefined as never])(
-    'no domain is %j',
-    (domain) => {
-      expect(codeOf(() => bls.hashToG2(utf8('message'), domain))).toBe('BLS_DOMAIN_INVALID');
-    },
-  );
 });

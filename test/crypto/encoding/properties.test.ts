@@ -22,7 +22,7 @@ import { ConcordatError, messageOf } from '../../../src/crypto/encoding/error.js
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar } from '../../../src/crypto/groups/scalars.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
-import { combine, MAX_SHARES, type Share, split } from '../../../src/crypto/sharing/shamir.js';
+import { MAX_SHARES, type Share, split } from '../../../src/crypto/sharing/shamir.js';
 import {
   addShares,
   deal,
@@ -38,7 +38,7 @@ import {
   open,
   sliceCodec,
 } from '../../../src/crypto/slices/slices.js';
-import { codeOf, pick, randomness } from '../fixtures/sharing-fixture.js';
+import { codeOf, combine, pick, randomness } from '../fixtures/sharing-fixture.js';
 
 const scalars = fc.bigInt({ min: 0n, max: ORDER - 1n });
 const wide = (seed: unknown, threshold: number, width = 1) =>

@@ -3,7 +3,7 @@ import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ell2, tai, type Vrf } from '../../../src/crypto/hashes/vrf.js';
+import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { describeWithExternalData, readExternal } from '../../external-data.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 
@@ -13,7 +13,6 @@ interface Vector {
   readonly SK: string;
   readonly PK: string;
   readonly x: string;
-  readonly ctr?: number;
   readonly H: string;
   readonly k_string: string;
   readonly k: string;
@@ -38,58 +37,49 @@ function commitments(vector: Vector): { u: string; v: string } {
   };
 }
 
-function testVectors(vectors: readonly Vector[], perSuite: number): void {
-  for (const vrf of [tai, ell2] satisfies Vrf[]) {
-    const own = vectors.filter(({ suite }) => suite === vrf.suite);
+function testVectors(vectors: readonly Vector[], count: number): void {
+  const vrf = ell2;
+  const own = vectors.filter(({ suite }) => suite === vrf.suite);
 
-    it(`has its vectors of ${vrf.suite}`, () => expect(own).toHaveLength(perSuite));
+  it(`has its vectors of ${vrf.suite}`, () => expect(own).toHaveLength(count));
 
-    for (const vector of own) {
-      describe(`${vrf.suite}, example ${vector.example}`, () => {
-        const secretKey = fromHex(vector.SK);
-        const publicKey = fromHex(vector.PK);
-        const alpha = fromHex(vector.alpha_hex);
-        const pi = fromHex(vector.pi);
+  for (const vector of own) {
+    describe(`${vrf.suite}, example ${vector.example}`, () => {
+      const secretKey = fromHex(vector.SK);
+      const publicKey = fromHex(vector.PK);
+      const alpha = fromHex(vector.alpha_hex);
+      const pi = fromHex(vector.pi);
 
-        it('gives the public key', () => expect(toHex(vrf.publicKey(secretKey))).toBe(vector.PK));
-        it('gives the proof', () => expect(toHex(vrf.prove(secretKey, alpha))).toBe(vector.pi));
-        it('gives the output', () => expect(toHex(vrf.proofToHash(pi))).toBe(vector.beta));
-        it('verifies to the output', () =>
-          expect(toHex(vrf.verify(publicKey, alpha, pi) ?? new Uint8Array())).toBe(vector.beta));
+      it('gives the public key', () => expect(toHex(vrf.publicKey(secretKey))).toBe(vector.PK));
+      it('gives the proof', () => expect(toHex(vrf.prove(secretKey, alpha))).toBe(vector.pi));
+      it('gives the output', () => expect(toHex(vrf.proofToHash(pi))).toBe(vector.beta));
+      it('verifies to the output', () =>
+        expect(toHex(vrf.verify(publicKey, alpha, pi) ?? new Uint8Array())).toBe(vector.beta));
 
-        it('agrees on the secret scalar, the nonce and the two commitments of the proof', () => {
-          const { head, prefix, scalar } = ed25519.utils.getExtendedPublicKey(secretKey);
-          expect(toHex(head)).toBe(vector.x);
-          const kString = sha512(concatBytes(prefix, fromHex(vector.H)));
-          expect(toHex(kString)).toBe(vector.k_string);
-          const k = Point.Fn.create(bytesToNumberLE(kString));
-          expect(toHex(numberToBytesLE(k, 32))).toBe(vector.k);
-          const h = Point.fromHex(vector.H);
-          expect(Point.BASE.multiply(k).toHex()).toBe(vector['U = k*B']);
-          expect(h.multiply(k).toHex()).toBe(vector['V = k*H']);
-          expect(h.multiply(scalar).toHex()).toBe(vector.pi.slice(0, 64));
-          expect(commitments(vector)).toEqual({ u: vector['U = k*B'], v: vector['V = k*H'] });
-        });
-
-        it('agrees on the point the input is encoded to', () => {
-          const input = concatBytes(publicKey, alpha);
-          if (vrf === ell2) {
-            const DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(4));
-            expect(ed25519_hasher.encodeToCurve(input, { DST }).toHex()).toBe(vector.H);
-            return;
-          }
-          const at = (counter: number) =>
-            sha512(concatBytes(Uint8Array.of(3, 1), input, Uint8Array.of(counter, 0))).subarray(0, 32);
-          for (let counter = 0; counter < vector.ctr!; counter++)
-            expect(() => Point.fromBytes(at(counter))).toThrow();
-          expect(Point.fromBytes(at(vector.ctr!)).clearCofactor().toHex()).toBe(vector.H);
-        });
+      it('agrees on the secret scalar, the nonce and the two commitments of the proof', () => {
+        const { head, prefix, scalar } = ed25519.utils.getExtendedPublicKey(secretKey);
+        expect(toHex(head)).toBe(vector.x);
+        const kString = sha512(concatBytes(prefix, fromHex(vector.H)));
+        expect(toHex(kString)).toBe(vector.k_string);
+        const k = Point.Fn.create(bytesToNumberLE(kString));
+        expect(toHex(numberToBytesLE(k, 32))).toBe(vector.k);
+        const h = Point.fromHex(vector.H);
+        expect(Point.BASE.multiply(k).toHex()).toBe(vector['U = k*B']);
+        expect(h.multiply(k).toHex()).toBe(vector['V = k*H']);
+        expect(h.multiply(scalar).toHex()).toBe(vector.pi.slice(0, 64));
+        expect(commitments(vector)).toEqual({ u: vector['U = k*B'], v: vector['V = k*H'] });
       });
-    }
+
+      it('agrees on the point the input is encoded to', () => {
+        const input = concatBytes(publicKey, alpha);
+        const DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(4));
+        expect(ed25519_hasher.encodeToCurve(input, { DST }).toHex()).toBe(vector.H);
+      });
+    });
   }
 }
 
-describe('RFC 9381 appendix B, the first example of each suite', () => testVectors(RFC_9381, 1));
+describe('RFC 9381 appendix B, the first example', () => testVectors(RFC_9381, 1));
 
 describeWithExternalData('RFC 9381 appendix B, all examples', () => {
   const vectors: Vector[] = JSON.parse(

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ell2, OUTPUT_LENGTH, PROOF_LENGTH, tai, type Vrf } from '../../../src/crypto/hashes/vrf.js';
+import { ell2, OUTPUT_LENGTH, PROOF_LENGTH } from '../../../src/crypto/hashes/vrf.js';
 
 const { Point } = ed25519;
 const secretKey = Uint8Array.from({ length: 32 }, (_, i) => i + 1);
@@ -32,101 +32,98 @@ const expectRefused = (act: () => unknown, code: string) => {
   expect(isConcordatError(thrown, code)).toBe(true);
 };
 
-for (const vrf of [ell2, tai] satisfies Vrf[]) {
-  const publicKey = vrf.publicKey(secretKey);
-  const proof = vrf.prove(secretKey, alpha);
-  const beta = vrf.verify(publicKey, alpha, proof);
-  const replaced = (at: number, bytes: Uint8Array): Uint8Array => {
-    const copy = Uint8Array.from(proof);
-    copy.set(bytes, at);
-    return copy;
-  };
+const vrf = ell2;
+const publicKey = vrf.publicKey(secretKey);
+const proof = vrf.prove(secretKey, alpha);
+const beta = vrf.verify(publicKey, alpha, proof);
+const replaced = (at: number, bytes: Uint8Array): Uint8Array => {
+  const copy = Uint8Array.from(proof);
+  copy.set(bytes, at);
+  return copy;
+};
 
-  describe(vrf.suite, () => {
-    it('proves what it verifies, deterministically', () => {
-      expect(proof).toHaveLength(PROOF_LENGTH);
-      expect(beta).toHaveLength(OUTPUT_LENGTH);
-      expect(vrf.prove(secretKey, alpha)).toEqual(proof);
-      expect(vrf.proofToHash(proof)).toEqual(beta);
-    });
-
-    it('refuses another key, another input and another suite', () => {
-      expect(vrf.verify(vrf.publicKey(new Uint8Array(32)), alpha, proof)).toBeNull();
-      expect(vrf.verify(publicKey, utf8('epoch 8'), proof)).toBeNull();
-      expect(vrf.verify(publicKey, new Uint8Array(0), proof)).toBeNull();
-      expect((vrf === ell2 ? tai : ell2).verify(publicKey, alpha, proof)).toBeNull();
-    });
-
-    it('refuses a proof with any byte changed', () => {
-      for (let at = 0; at < PROOF_LENGTH; at++)
-        expect(vrf.verify(publicKey, alpha, replaced(at, Uint8Array.of(proof[at]! ^ 0x10)))).toBeNull();
-    });
-
-    it('refuses s + q, the same scalar under another name', () => {
-      const s = bytesToNumberLE(proof.subarray(48));
-      const other = replaced(48, numberToBytesLE(s + Point.Fn.ORDER, 32));
-      expect(vrf.verify(publicKey, alpha, other)).toBeNull();
-      expectRefused(() => vrf.proofToHash(other), 'VRF_PROOF_INVALID');
-      expectRefused(
-        () => vrf.proofToHash(replaced(48, numberToBytesLE(Point.Fn.ORDER, 32))),
-        'VRF_PROOF_INVALID',
-      );
-    });
-
-    it.each(Object.entries(NOT_CANONICAL))('refuses %s as key and as Gamma', (_name, hex) => {
-      expect(vrf.verify(fromHex(hex), alpha, proof)).toBeNull();
-      expect(vrf.verify(publicKey, alpha, replaced(0, fromHex(hex)))).toBeNull();
-      expectRefused(() => vrf.proofToHash(replaced(0, fromHex(hex))), 'VRF_PROOF_INVALID');
-    });
-
-    it('refuses every key of small order, whatever the proof', () => {
-      expect(ED25519_TORSION_SUBGROUP).toHaveLength(8);
-      for (const hex of ED25519_TORSION_SUBGROUP) expect(vrf.verify(fromHex(hex), alpha, proof)).toBeNull();
-    });
-
-    it('answers null to anything that is not the right bytes', () => {
-      const junk: unknown[] = [undefined, null, 'proof', 7, [], {}, new Uint8Array(0), new Uint8Array(79)];
-      for (const value of [
-        ...junk,
-        new Uint8Array(81),
-        concatBytes(proof, Uint8Array.of(0)),
-        new Uint8Array(80),
-      ])
-        expect(vrf.verify(publicKey, alpha, value as Uint8Array)).toBeNull();
-      for (const value of [...junk, new Uint8Array(33), publicKey.subarray(1)])
-        expect(vrf.verify(value as Uint8Array, alpha, proof)).toBeNull();
-      for (const value of [undefined, null, 'alpha', 7, []])
-        expect(vrf.verify(publicKey, value as unknown as Uint8Array, proof)).toBeNull();
-      for (const value of junk)
-        expectRefused(() => vrf.proofToHash(value as Uint8Array), 'VRF_PROOF_INVALID');
-    });
-
-    it('refuses a secret key of the wrong length', () => {
-      for (const length of [0, 31, 33, 64]) {
-        expectRefused(() => vrf.prove(new Uint8Array(length), alpha), 'BYTES_WRONG_LENGTH');
-        expectRefused(() => vrf.publicKey(new Uint8Array(length)), 'BYTES_WRONG_LENGTH');
-      }
-    });
-
-    it('verifies its own proofs and no random bytes', () => {
-      const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
-      fc.assert(
-        fc.property(bytes32, fc.uint8Array({ maxLength: 100 }), (secret, input) => {
-          const pi = vrf.prove(secret, input);
-          expect(vrf.verify(vrf.publicKey(secret), input, pi)).toEqual(vrf.proofToHash(pi));
-        }),
-        { numRuns: 20 },
-      );
-      fc.assert(
-        fc.property(bytes32, fc.uint8Array({ minLength: 80, maxLength: 80 }), (key, pi) => {
-          expect(vrf.verify(key, alpha, pi)).toBeNull();
-          expect(vrf.verify(publicKey, alpha, pi)).toBeNull();
-        }),
-        { numRuns: 50 },
-      );
-    });
+describe(vrf.suite, () => {
+  it('proves what it verifies, deterministically', () => {
+    expect(proof).toHaveLength(PROOF_LENGTH);
+    expect(beta).toHaveLength(OUTPUT_LENGTH);
+    expect(vrf.prove(secretKey, alpha)).toEqual(proof);
+    expect(vrf.proofToHash(proof)).toEqual(beta);
   });
-}
+
+  it('refuses another key and another input', () => {
+    expect(vrf.verify(vrf.publicKey(new Uint8Array(32)), alpha, proof)).toBeNull();
+    expect(vrf.verify(publicKey, utf8('epoch 8'), proof)).toBeNull();
+    expect(vrf.verify(publicKey, new Uint8Array(0), proof)).toBeNull();
+  });
+
+  it('refuses a proof with any byte changed', () => {
+    for (let at = 0; at < PROOF_LENGTH; at++)
+      expect(vrf.verify(publicKey, alpha, replaced(at, Uint8Array.of(proof[at]! ^ 0x10)))).toBeNull();
+  });
+
+  it('refuses s + q, the same scalar under another name', () => {
+    const s = bytesToNumberLE(proof.subarray(48));
+    const other = replaced(48, numberToBytesLE(s + Point.Fn.ORDER, 32));
+    expect(vrf.verify(publicKey, alpha, other)).toBeNull();
+    expectRefused(() => vrf.proofToHash(other), 'VRF_PROOF_INVALID');
+    expectRefused(
+      () => vrf.proofToHash(replaced(48, numberToBytesLE(Point.Fn.ORDER, 32))),
+      'VRF_PROOF_INVALID',
+    );
+  });
+
+  it.each(Object.entries(NOT_CANONICAL))('refuses %s as key and as Gamma', (_name, hex) => {
+    expect(vrf.verify(fromHex(hex), alpha, proof)).toBeNull();
+    expect(vrf.verify(publicKey, alpha, replaced(0, fromHex(hex)))).toBeNull();
+    expectRefused(() => vrf.proofToHash(replaced(0, fromHex(hex))), 'VRF_PROOF_INVALID');
+  });
+
+  it('refuses every key of small order, whatever the proof', () => {
+    expect(ED25519_TORSION_SUBGROUP).toHaveLength(8);
+    for (const hex of ED25519_TORSION_SUBGROUP) expect(vrf.verify(fromHex(hex), alpha, proof)).toBeNull();
+  });
+
+  it('answers null to anything that is not the right bytes', () => {
+    const junk: unknown[] = [undefined, null, 'proof', 7, [], {}, new Uint8Array(0), new Uint8Array(79)];
+    for (const value of [
+      ...junk,
+      new Uint8Array(81),
+      concatBytes(proof, Uint8Array.of(0)),
+      new Uint8Array(80),
+    ])
+      expect(vrf.verify(publicKey, alpha, value as Uint8Array)).toBeNull();
+    for (const value of [...junk, new Uint8Array(33), publicKey.subarray(1)])
+      expect(vrf.verify(value as Uint8Array, alpha, proof)).toBeNull();
+    for (const value of [undefined, null, 'alpha', 7, []])
+      expect(vrf.verify(publicKey, value as unknown as Uint8Array, proof)).toBeNull();
+    for (const value of junk) expectRefused(() => vrf.proofToHash(value as Uint8Array), 'VRF_PROOF_INVALID');
+  });
+
+  it('refuses a secret key of the wrong length', () => {
+    for (const length of [0, 31, 33, 64]) {
+      expectRefused(() => vrf.prove(new Uint8Array(length), alpha), 'BYTES_WRONG_LENGTH');
+      expectRefused(() => vrf.publicKey(new Uint8Array(length)), 'BYTES_WRONG_LENGTH');
+    }
+  });
+
+  it('verifies its own proofs and no random bytes', () => {
+    const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
+    fc.assert(
+      fc.property(bytes32, fc.uint8Array({ maxLength: 100 }), (secret, input) => {
+        const pi = vrf.prove(secret, input);
+        expect(vrf.verify(vrf.publicKey(secret), input, pi)).toEqual(vrf.proofToHash(pi));
+      }),
+      { numRuns: 20 },
+    );
+    fc.assert(
+      fc.property(bytes32, fc.uint8Array({ minLength: 80, maxLength: 80 }), (key, pi) => {
+        expect(vrf.verify(key, alpha, pi)).toBeNull();
+        expect(vrf.verify(publicKey, alpha, pi)).toBeNull();
+      }),
+      { numRuns: 50 },
+    );
+  });
+});
 
 describe('an attacker who knows the equations', () => {
   const DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(4));

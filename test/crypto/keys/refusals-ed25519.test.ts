@@ -2,7 +2,7 @@
 import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { numberToBytesLE } from '@noble/curves/utils.js';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ell2, tai } from '../../../src/crypto/hashes/vrf.js';
+import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { about, describeVerifier, each, junk, otherLengths } from '../fixtures/refusals.js';
 
@@ -87,66 +87,62 @@ describeVerifier('identity.verify', {
   },
 });
 
-for (const vrf of [ell2, tai]) {
-  const publicKey = vrf.publicKey(secret(9));
-  const pi = vrf.prove(secret(9), message);
-  const [gamma, challenge, response] = [pi.slice(0, 32), pi.slice(32, 48), pi.slice(48)];
-  const proven = (k: Uint8Array, proof = pi, alpha = message) => vrf.verify(k, alpha, proof) !== null;
-  const asGamma = (encodings: Record<string, Uint8Array>) =>
-    about(
-      'Gamma',
-      each(encodings, (g) => proven(publicKey, concatBytes(g, challenge, response))),
-    );
-  describeVerifier(`vrf.verify, ${vrf.suite}`, {
-    accepts: { 'a proof': () => proven(publicKey) },
-    refuses: {
-      type: {
-        ...about(
-          'k',
-          junk((k) => proven(k), toHex(publicKey)),
-        ),
-        ...about(
-          'alpha',
-          junk((alpha) => vrf.verify(publicKey, alpha, pi) !== null, 'epoch 7, slot 0'),
-        ),
-        ...about(
-          'proof',
-          junk((proof) => vrf.verify(publicKey, message, proof) !== null, toHex(pi)),
-        ),
-      },
-      length: {
-        ...each(otherLengths(publicKey), proven),
-        ...about(
-          'proof',
-          each(otherLengths(pi), (p) => proven(publicKey, p)),
-        ),
-      },
-      canonical: {
-        ...each(notPoints.canonical, proven),
-        ...asGamma(notPoints.canonical),
-        's + q': () =>
-          proven(publicKey, concatBytes(gamma, challenge, numberToBytesLE(littleEndian(response) + L, 32))),
-      },
-      curve: { ...each(notPoints.curve, proven), ...asGamma(notPoints.curve) },
-      subgroup: { ...each(small, proven), ...asGamma(small) },
-      neutral: {
-        'key and Gamma neutral': () =>
-          proven(Point.ZERO.toBytes(), concatBytes(Point.ZERO.toBytes(), challenge, response)),
-        'all zero': () => proven(publicKey, new Uint8Array(80)),
-      },
-      binding: {
-        'another key': () => proven(vrf.publicKey(secret(8))),
-        'another input': () => proven(publicKey, pi, utf8('epoch 8, slot 0')),
-        'no input': () => proven(publicKey, pi, new Uint8Array(0)),
-        'the proof of another input': () => proven(publicKey, vrf.prove(secret(9), utf8('x'))),
-        'the challenge of another proof': () =>
-          proven(publicKey, concatBytes(gamma, vrf.prove(secret(9), utf8('x')).subarray(32, 48), response)),
-      },
-      domain: {
-        'the other suite': () => proven(publicKey, (vrf === ell2 ? tai : ell2).prove(secret(9), message)),
-      },
-      order: { 's before c': () => proven(publicKey, concatBytes(gamma, response, challenge)) },
+const vrf = ell2;
+const publicKey = vrf.publicKey(secret(9));
+const pi = vrf.prove(secret(9), message);
+const [gamma, challenge, response] = [pi.slice(0, 32), pi.slice(32, 48), pi.slice(48)];
+const proven = (k: Uint8Array, proof = pi, alpha = message) => vrf.verify(k, alpha, proof) !== null;
+const asGamma = (encodings: Record<string, Uint8Array>) =>
+  about(
+    'Gamma',
+    each(encodings, (g) => proven(publicKey, concatBytes(g, challenge, response))),
+  );
+describeVerifier(`vrf.verify, ${vrf.suite}`, {
+  accepts: { 'a proof': () => proven(publicKey) },
+  refuses: {
+    type: {
+      ...about(
+        'k',
+        junk((k) => proven(k), toHex(publicKey)),
+      ),
+      ...about(
+        'alpha',
+        junk((alpha) => vrf.verify(publicKey, alpha, pi) !== null, 'epoch 7, slot 0'),
+      ),
+      ...about(
+        'proof',
+        junk((proof) => vrf.verify(publicKey, message, proof) !== null, toHex(pi)),
+      ),
     },
-    without: { place: 'nothing is indexed' },
-  });
-}
+    length: {
+      ...each(otherLengths(publicKey), proven),
+      ...about(
+        'proof',
+        each(otherLengths(pi), (p) => proven(publicKey, p)),
+      ),
+    },
+    canonical: {
+      ...each(notPoints.canonical, proven),
+      ...asGamma(notPoints.canonical),
+      's + q': () =>
+        proven(publicKey, concatBytes(gamma, challenge, numberToBytesLE(littleEndian(response) + L, 32))),
+    },
+    curve: { ...each(notPoints.curve, proven), ...asGamma(notPoints.curve) },
+    subgroup: { ...each(small, proven), ...asGamma(small) },
+    neutral: {
+      'key and Gamma neutral': () =>
+        proven(Point.ZERO.toBytes(), concatBytes(Point.ZERO.toBytes(), challenge, response)),
+      'all zero': () => proven(publicKey, new Uint8Array(80)),
+    },
+    binding: {
+      'another key': () => proven(vrf.publicKey(secret(8))),
+      'another input': () => proven(publicKey, pi, utf8('epoch 8, slot 0')),
+      'no input': () => proven(publicKey, pi, new Uint8Array(0)),
+      'the proof of another input': () => proven(publicKey, vrf.prove(secret(9), utf8('x'))),
+      'the challenge of another proof': () =>
+        proven(publicKey, concatBytes(gamma, vrf.prove(secret(9), utf8('x')).subarray(32, 48), response)),
+    },
+    order: { 's before c': () => proven(publicKey, concatBytes(gamma, response, challenge)) },
+  },
+  without: { place: 'nothing is indexed', domain: 'there is one suite, and the input carries the domain' },
+});

@@ -232,9 +232,9 @@ describe('what is overwritten', () => {
       };
       return { ...module, sha512 };
     });
-    const { ell2, tai } = await import('../../../src/crypto/hashes/vrf.js');
-    for (const vrf of [ell2, tai]) vrf.prove(marked(32), marked(5));
-    expect([expanded!.length, nonces!.length]).toEqual([4, 4]);
+    const { ell2 } = await import('../../../src/crypto/hashes/vrf.js');
+    ell2.prove(marked(32), marked(5));
+    expect([expanded!.length, nonces!.length]).toEqual([2, 2]);
     for (const bytes of [...expanded!, ...nonces!]) expect(bytes).toEqual(new Uint8Array(bytes.length));
   });
 

@@ -10,16 +10,16 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar } from '../../../src/crypto/groups/scalars.js';
-import { ell2, tai } from '../../../src/crypto/hashes/vrf.js';
+import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore, encryptKeystore } from '../../../src/crypto/keys/keystore.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
-import { combine, split } from '../../../src/crypto/sharing/shamir.js';
+import { split } from '../../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../../src/crypto/sharing/verifiable-sharing.js';
 import * as slices from '../../../src/crypto/slices/slices.js';
-import { randomness } from '../fixtures/sharing-fixture.js';
+import { combine, randomness } from '../fixtures/sharing-fixture.js';
 
 /** Bytes that are found again in any text that holds them, and a number made of them. */
 const marked = (length: number): Uint8Array => randomness('a secret', length);
@@ -81,13 +81,9 @@ const refusals: Readonly<Record<string, () => unknown>> = {
   'identity.publicKey': () => identity.publicKey(marked(33)),
   'identity.sign': () => identity.sign(marked(64), random(8)),
   'identity.sign of no message': () => identity.sign(marked(32), 7 as never),
-  ...Object.fromEntries(
-    [ell2, tai].flatMap((vrf) => [
-      [`vrf.publicKey, ${vrf.suite}`, () => vrf.publicKey(marked(33))],
-      [`vrf.prove, ${vrf.suite}`, () => vrf.prove(marked(31), random(8))],
-      [`vrf.prove of no input, ${vrf.suite}`, () => vrf.prove(marked(32), 7 as never)],
-    ]),
-  ),
+  'vrf.publicKey': () => ell2.publicKey(marked(33)),
+  'vrf.prove': () => ell2.prove(marked(31), random(8)),
+  'vrf.prove of no input': () => ell2.prove(marked(32), 7 as never),
   generateMnemonic: () => generateMnemonic(marked(33)),
   'deriveSecrets, a word missing': () => deriveSecrets(words.split(' ').slice(1).join(' ')),
   'deriveSecrets, a wrong checksum': () => deriveSecrets(words.split(' ').toReversed().join(' ')),
@@ -129,14 +125,6 @@ const refusals: Readonly<Record<string, () => unknown>> = {
   'shamir.split, the secret': () => split(big, { threshold: 2, shares: 3, coefficients: wide(1) }),
   'shamir.split, the threshold': () => split(number, { threshold: 4, shares: 3, coefficients: wide(3) }),
   'shamir.split, the randomness': () => split(number, { threshold: 3, shares: 3, coefficients: marked(48) }),
-  'shamir.combine, a share': () =>
-    combine(
-      [
-        { x: 1, y: number },
-        { x: 2, y: big },
-      ],
-      2,
-    ),
   'shamir.combine, the places': () =>
     combine(
       [

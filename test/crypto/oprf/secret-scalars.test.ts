@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type GroupPoint, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
-import { linearCombination } from '../../../src/crypto/groups/scalars.js';
+import { type GroupPoint, linearCombination, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
 import { blindEvaluate, verifyEvaluation } from '../../../src/crypto/oprf/dleq.js';
 import { GENERATOR, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';

@@ -10,10 +10,10 @@ import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER, scalarFromBytes, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { leafHash, MerkleTree, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
-import { combine, split } from '../../../src/crypto/sharing/shamir.js';
+import { split } from '../../../src/crypto/sharing/shamir.js';
 import { deal, feldman, SharingCommitments } from '../../../src/crypto/sharing/verifiable-sharing.js';
 import { encodeG1, encodeG2, infinity, torsionG1, torsionG2 } from '../fixtures/bls-points.js';
-import { codeOf, randomness, subsets } from '../fixtures/sharing-fixture.js';
+import { codeOf, combine, randomness, subsets } from '../fixtures/sharing-fixture.js';
 
 const G1 = bls12_381.G1.Point;
 const G2 = bls12_381.G2.Point;

@@ -2,7 +2,7 @@
 
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encodePoint, ORDER, WIDE_LENGTH, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
-import { combine, MAX_SHARES, type Share, split } from '../../../src/crypto/sharing/shamir.js';
+import { MAX_SHARES } from '../../../src/crypto/sharing/shamir.js';
 import {
   deal,
   pedersen,
@@ -156,66 +156,4 @@ describeVerifier('SharingCommitments.recover', {
     },
   },
   without: notOfShares,
-});
-
-const plain = split(42n, { threshold, shares: 7, coefficients: randomness('plain', 2 * WIDE_LENGTH) });
-const [a, b, c, d] = plain as [Share, Share, Share, Share];
-const combines = (...shares: readonly Share[]): boolean => holds(() => combine(shares, threshold));
-describeVerifier('shamir.combine', {
-  accepts: {
-    'three shares': () => combine([a, b, c], threshold) === 42n,
-    'three others, in any order': () => combine([d, a, c], threshold) === 42n,
-    // Nothing here verifies: that is what commitments are for.
-    'a share that is wrong': () => combine([a, b, { x: 3, y: 1n }], threshold) !== 42n,
-  },
-  refuses: {
-    type: {
-      ...about(
-        'list',
-        junk((list) => holds(() => combine(list, threshold))),
-      ),
-      ...about(
-        'share',
-        junk((share) => combines(a, b, share)),
-      ),
-      ...about(
-        'x',
-        junk((x) => combines(a, b, { x, y: 1n }), '3', 3n),
-      ),
-      ...about(
-        'y',
-        junk((y) => typeof y !== 'bigint' && combines(a, b, { x: 3, y }), 1),
-      ),
-    },
-    length: {
-      none: () => combines(),
-      'one fewer': () => combines(a, b),
-      'one more': () => combines(a, b, c, d),
-      'a threshold of none': () => holds(() => combine([], 0)),
-      'a threshold that is none': () => holds(() => combine([a, b, c], Number.NaN)),
-    },
-    canonical: {
-      'y = the order': () => combines(a, b, { x: 3, y: ORDER }),
-      'y + the order': () => combines(a, b, { x: 3, y: c.y + ORDER }),
-      'y below zero': () => combines(a, b, { x: 3, y: -1n }),
-    },
-    place: {
-      'x = 0, which dictates the secret': () => combines(a, b, { x: 0, y: 666n }),
-      'x = −0': () => combines(a, b, { x: -0, y: 666n }),
-      'x = −1': () => combines(a, b, { x: -1, y: 1n }),
-      'x = 2.5': () => combines(a, b, { x: 2.5, y: 1n }),
-      'x = the order, 0 modulo it': () => combines(a, b, { x: Number(ORDER), y: 666n }),
-      'x too great': () => combines(a, b, { x: MAX_SHARES + 1, y: 1n }),
-      'a share twice': () => combines(a, b, a),
-      'two shares at one place': () => combines(a, b, { x: a.x, y: 1n }),
-    },
-  },
-  without: {
-    curve: 'scalars are not points',
-    subgroup: 'scalars are not points',
-    neutral: 'zero is a scalar like any other',
-    binding: 'nothing here verifies',
-    domain: 'nothing here verifies',
-    order: 'any order is right',
-  },
 });

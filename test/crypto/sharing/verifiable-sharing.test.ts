@@ -13,7 +13,7 @@ import {
 } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar as scalarCodec } from '../../../src/crypto/groups/scalars.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
-import { combine, MAX_SHARES } from '../../../src/crypto/sharing/shamir.js';
+import { MAX_SHARES } from '../../../src/crypto/sharing/shamir.js';
 import {
   addShares,
   type Basis,
@@ -23,7 +23,15 @@ import {
   SharingCommitments,
   type VectorShare,
 } from '../../../src/crypto/sharing/verifiable-sharing.js';
-import { codeOf, NONSENSE, pick, randomness, subsets, TORSION } from '../fixtures/sharing-fixture.js';
+import {
+  codeOf,
+  combine,
+  NONSENSE,
+  pick,
+  randomness,
+  subsets,
+  TORSION,
+} from '../fixtures/sharing-fixture.js';
 
 const scalar = fc.bigInt({ min: 0n, max: ORDER - 1n });
 const options = (seed: string | number, threshold: number, shares: number, width = 1) => ({

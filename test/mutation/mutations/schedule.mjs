@@ -28,8 +28,8 @@ export const schedule = [
     guarantee: 'leader schedule: a leader loses nothing by withholding its draft until it is drawn first',
     edits: [
       {
-        file: 'protocol/config/chain.ts',
-        find: 'const failed = new Set(chain.schedule.slice(0, link.view));',
+        file: 'crypto/hashes/leader-schedule.ts',
+        find: 'const failed = new Set(previous.slice(0, view));',
         replace: 'const failed = new Set<number>();',
       },
     ],

@@ -1,0 +1,90 @@
+import { hkdfModR } from 'micro-key-producer/bls.js';
+import { ProvenKey } from '../bls/bls.js';
+import * as core from '../bls/core.js';
+import { eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
+import { refusalOf, unlessRefused } from '../encoding/error.js';
+import { expectRandom } from '../keys/entropy.js';
+import { hash } from './hash.js';
+import { randomBytes } from './random.js';
+
+export { type Committee, type CommitteeOptions, createCommittee, type Member } from './committee.js';
+
+/**
+ * A BLS key pair with its proof of possession. Publish `publicKey` and `possession`, and never the whole object.
+ * @stable
+ */
+export interface KeyPair {
+  /** The secret key, 32 bytes. */
+  readonly secretKey: Uint8Array;
+  /** The public key, 48 bytes. */
+  readonly publicKey: Uint8Array;
+  /** The proof of possession, 96 bytes. It shows that whoever made the public key knows its secret key. */
+  readonly possession: Uint8Array;
+}
+
+const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
+  expectRandom(core.expectSecretKey(secretKey), 'secretKey');
+
+/**
+ * Generates a key pair with KeyGen of draft-irtf-cfrg-bls-signature §2.3, with the salt that EIP-2333 uses.
+ * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh randomness.
+ * @throws `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern.
+ * @stable
+ */
+export function generateKeyPair(seed?: Uint8Array): KeyPair {
+  if (seed !== undefined) return keyPairOf(hkdfModR(expectRandom(seed, 'seed')));
+  const fresh = randomBytes(32);
+  const secretKey = hkdfModR(fresh);
+  eraseBytes(fresh);
+  return keyPairOf(secretKey);
+}
+
+/**
+ * Restores the key pair of a stored secret key.
+ * @throws `BLS_SECRET_KEY_INVALID` or `RANDOMNESS_DEGENERATE`.
+ * @stable
+ */
+export function keyPairOf(secretKey: Uint8Array): KeyPair {
+  expectSecretKey(secretKey);
+  return { secretKey, publicKey: core.publicKeyOf(secretKey), possession: core.provePossession(secretKey) };
+}
+
+/**
+ * Checks a public key and its proof of possession (PopVerify, §3.3.3), for example when a member registers.
+ * Returns false for malformed input. The proof does not say who the owner is: anyone can copy it with the key.
+ * @stable
+ */
+export function verifyPossession(publicKey: Uint8Array, possession: Uint8Array): boolean {
+  return refusalOf(() => ProvenKey.prove(publicKey, possession)) === null;
+}
+
+/**
+ * Signs a message for one purpose. The result is the standard signature on `hash(domain, message)`, so it is
+ * valid in no other domain, as no committee's vote, and as none of Concordat's own statements.
+ *
+ * It computes in JavaScript and is not constant-time.
+ * @param domain 1 to 255 bytes in UTF-8, unique to your application and purpose
+ * @returns 96 bytes
+ * @throws `BLS_SECRET_KEY_INVALID`, `RANDOMNESS_DEGENERATE` or `DOMAIN_INVALID`.
+ * @stable
+ */
+export function sign(secretKey: Uint8Array, domain: string, message: Uint8Array): Uint8Array {
+  const digest = hash(domain, expectAnyBytes(message, 'message'));
+  return core.coreSign(expectSecretKey(secretKey), digest, core.SIGNATURE_DST);
+}
+
+/**
+ * Verifies a signature from {@link sign}. Returns false for a malformed key or signature.
+ * @throws `DOMAIN_INVALID`, or `BYTES_NOT_BYTES` for the message.
+ * @stable
+ */
+export function verify(
+  publicKey: Uint8Array,
+  domain: string,
+  message: Uint8Array,
+  signature: Uint8Array,
+): boolean {
+  const digest = hash(domain, expectAnyBytes(message, 'message'));
+  const key = unlessRefused(() => core.decodePublicKey(publicKey));
+  return key !== null && core.coreVerify(key, digest, signature, core.SIGNATURE_DST);
+}

@@ -1,0 +1,60 @@
+import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
+import { ell2 } from '../hashes/vrf.js';
+import { expectRandom } from '../keys/entropy.js';
+import { randomBytes } from './random.js';
+
+export { type Election, type ElectionOptions, restoreElection, startElection } from './election.js';
+
+/**
+ * A VRF key pair. Use it for nothing else: an Ed25519 signature under the same secret key can reveal that key.
+ * @stable
+ */
+export interface KeyPair {
+  /** The secret key, 32 bytes. */
+  readonly secretKey: Uint8Array;
+  /** The public key, 32 bytes. */
+  readonly publicKey: Uint8Array;
+}
+
+const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
+  expectRandom(expectBytes(secretKey, 32, 'secretKey'), 'secretKey');
+
+/**
+ * Generates a key pair from the platform's randomness.
+ * @stable
+ */
+export function generateKeyPair(): KeyPair {
+  return keyPairOf(randomBytes(32));
+}
+
+/**
+ * Restores the key pair of a stored secret key.
+ * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for a key that is constant or a simple pattern.
+ * @stable
+ */
+export function keyPairOf(secretKey: Uint8Array): KeyPair {
+  return { secretKey, publicKey: ell2.publicKey(expectSecretKey(secretKey)) };
+}
+
+/**
+ * Computes the pseudorandom output for an input, and the proof that it is right (RFC 9381 §5.1). The input is used
+ * as given, so if one key serves several purposes, pass `hash(domain, input)`. It is not constant-time.
+ * @returns an output of 64 bytes and a proof of 80 bytes. Whoever has the proof can compute the output.
+ * @throws as {@link keyPairOf}
+ * @stable
+ */
+export function prove(secretKey: Uint8Array, input: Uint8Array): { output: Uint8Array; proof: Uint8Array } {
+  const proof = ell2.prove(expectSecretKey(secretKey), expectAnyBytes(input, 'input'));
+  return { output: ell2.proofToHash(proof), proof };
+}
+
+/**
+ * Verifies a proof (RFC 9381 §5.3) and returns its output, or null if the key or the proof is invalid.
+ *
+ * Even a malicious key has only one output for an input. It can have many proofs, so compare outputs and never
+ * proofs. The output is unpredictable only if the key was fixed before the input was known.
+ * @stable
+ */
+export function verify(publicKey: Uint8Array, input: Uint8Array, proof: Uint8Array): Uint8Array | null {
+  return ell2.verify(publicKey, expectAnyBytes(input, 'input'), proof);
+}
