@@ -1,10 +1,15 @@
 // Writes src/crypto/slices/reed-solomon-wasm.ts with the WebAssembly module and the licence of the installed
-// Reed-Solomon package. Run it after upgrading that package. A test fails if the file is out of date.
+// Reed-Solomon package. Run it after upgrading that package and `npm run build`. A test fails if the file is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { multiplicationTable } from '../dist/crypto/slices/reed-solomon-module.js';
 
 const name = '@digitaldefiance/reed-solomon-erasure.wasm';
 const module = new URL(import.meta.resolve(`${name}/wasm`));
 const licence = readFileSync(new URL('../license.txt', module), 'utf8').trimEnd();
+const bytes = readFileSync(module);
+const table = multiplicationTable();
+const start = bytes.indexOf(table);
+if (start < 0) throw new Error('the module no longer contains the multiplication table');
 writeFileSync(
   new URL('../src/crypto/slices/reed-solomon-wasm.ts', import.meta.url),
   `/*!
@@ -14,8 +19,12 @@ writeFileSync(
 ${licence.replaceAll(/^/gm, ' * ').replaceAll(/ +$/gm, '')}
  */
 
-/** The WebAssembly module, base64. */
-export const REED_SOLOMON_WASM: string =
-  '${readFileSync(module).toString('base64')}';
+/** The WebAssembly module up to its multiplication table, in base64. */
+export const BYTES_BEFORE_TABLE: string =
+  '${bytes.toString('base64', 0, start)}';
+
+/** The rest of the module after that table, in base64. */
+export const BYTES_AFTER_TABLE: string =
+  '${bytes.toString('base64', start + table.length)}';
 `,
 );

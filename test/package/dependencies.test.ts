@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
+import { reedSolomonModule } from '../../src/crypto/slices/reed-solomon-module.js';
 import { loadSuite } from '../../src/protocol/signing/load-suite.js';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
@@ -17,9 +18,6 @@ const installed = [...runtimePackages()].filter(
   ([place]) => place.lastIndexOf('node_modules/') === 0 && existsSync(join(ROOT, place)),
 );
 const nameOf = (place: string): string => place.replace('node_modules/', '');
-
-/** The WebAssembly module that stands in the source. */
-const module = /'([A-Za-z0-9+/=]{1000,})'/.exec(textOf('src/crypto/slices/reed-solomon-wasm.ts'))![1]!;
 
 function kilobytes(place: string): number {
   const files = readdirSync(join(ROOT, place), { recursive: true, withFileTypes: true });
@@ -64,7 +62,7 @@ describe('docs/dependencies.md', () => {
       const place = join('node_modules', name);
       if (existsSync(join(ROOT, place))) expect(Math.abs(kilobytes(place) - kB), name).toBeLessThanOrEqual(1);
     }
-    const inlined = Math.round(Buffer.from(module, 'base64').length / 1000);
+    const inlined = Math.round(reedSolomonModule().length / 1000);
     expect(text).toContain(`a WebAssembly module of ${inlined} kB`);
     const total = rows.reduce((sum, { kB }) => sum + kB, 0) / 1000;
     expect(text).toContain(`Together they take ${total.toFixed(1)} MB`);

@@ -6,12 +6,11 @@ import {
   type ChunkWitness,
   type ColumnRules,
   commitRows,
-  MAX_VALUE,
-  MIN_VALUE,
   publicSignals,
   satisfies,
 } from '../../src/crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
+import { MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/limits.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
 import { pedersen } from '../../src/crypto/sharing/basis.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';

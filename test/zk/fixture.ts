@@ -3,7 +3,8 @@ import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { utf8 } from '../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../src/crypto/groups/babyjubjub.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
-import { type ColumnRules, MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/chunk.js';
+import type { ColumnRules } from '../../src/crypto/proofs/chunk.js';
+import { MAX_VALUE, MIN_VALUE } from '../../src/crypto/proofs/limits.js';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
 import { type ProofRow, prepareStatistics } from '../../src/crypto/proofs/statistics-proof.js';
 

@@ -4,16 +4,8 @@ import { equalBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';
 import { proofError } from './error.js';
+import { CHUNK_ROWS, isListOf, isValue, MIN_VALUE } from './limits.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
-
-/** The maximum number of rows in one Groth16 proof. */
-export const CHUNK_ROWS = 32;
-/** The number of public signals of the circuit. */
-export const CHUNK_SIGNALS = 10 + CHUNK_ROWS;
-/** The smallest value that can be proven, −2^63. */
-export const MIN_VALUE = -(1n << 63n);
-/** The largest value that can be proven, 2^63 − 1. */
-export const MAX_VALUE = (1n << 63n) - 1n;
 
 /** The rules that the circuit enforces for the values of one column. */
 export interface ColumnRules {
@@ -67,10 +59,6 @@ export interface Prover {
     progress?: (done: number, total: number) => void,
   ): Promise<Uint8Array[]>;
 }
-
-/** Whether `value` is a signed integer of 64 bits. */
-export const isValue = (value: unknown): value is bigint =>
-  typeof value === 'bigint' && value >= MIN_VALUE && value <= MAX_VALUE;
 
 const isColumn = (column: ColumnRules): boolean =>
   typeof column?.mandatory === 'boolean' &&
@@ -132,16 +120,6 @@ export function publicSignals(statement: ChunkStatement): bigint[] {
     ...Array.from({ length: CHUNK_ROWS }, (_, i) => rowCommitments[i] ?? 0n),
   ];
 }
-
-/**
- * Whether `list` is an array of exactly `length` items that all pass `fits`. Holes are tested as undefined.
- */
-export const isListOf = <T>(
-  list: readonly T[],
-  length: number,
-  fits: (item: T, index: number) => boolean,
-): boolean =>
-  Array.isArray(list) && list.length === length && list.findIndex((item, i) => !fits(item, i)) < 0;
 
 /** Whether a witness satisfies the relation of `circuits/main.circom`. Returns false for malformed input. */
 export function satisfies(witness: ChunkWitness): boolean {

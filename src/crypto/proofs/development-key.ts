@@ -4,9 +4,10 @@ import { wrongType } from '../encoding/argument.js';
 import { equalBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { hash } from '../hashes/hash.js';
 import { encodeG1, encodeG2 } from './bn254-points.js';
-import { CHUNK_SIGNALS, type ChunkWitness, expectWitnesses, isListOf, publicSignals } from './chunk.js';
+import { type ChunkWitness, expectWitnesses, publicSignals } from './chunk.js';
 import { DEVELOPMENT_INPUTS } from './circuit-constants.js';
 import { VerificationKey } from './groth16.js';
+import { CHUNK_SIGNALS, isListOf } from './limits.js';
 import { FIELD, isElement } from './poseidon.js';
 
 /**

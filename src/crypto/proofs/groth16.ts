@@ -6,8 +6,8 @@ import { copyBytes, expectAnyBytes, expectBytes, joinBytes, uint64 } from '../en
 import { unlessRefused } from '../encoding/error.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
-import { isListOf } from './chunk.js';
 import { proofError } from './error.js';
+import { isListOf } from './limits.js';
 import { FIELD, isElement } from './poseidon.js';
 
 /** The length of a proof in bytes: the points A, B and C, compressed to 32, 64 and 32. */

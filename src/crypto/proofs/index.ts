@@ -4,14 +4,10 @@
 // (equal-openings.ts). circuits/README.md has the exact statement.
 export {
   admits,
-  CHUNK_ROWS,
-  CHUNK_SIGNALS,
   type ChunkRow,
   type ChunkStatement,
   type ChunkWitness,
   type ColumnRules,
-  MAX_VALUE,
-  MIN_VALUE,
   type Prover,
   publicSignals,
   satisfies,
@@ -20,10 +16,10 @@ export { CIRCUIT_DIGEST } from './circuit-constants.js';
 export { developmentKey, isDevelopmentKey, simulateProofs, trapdoorProof } from './development-key.js';
 export type { ProofError } from './error.js';
 export { type Claim, MAX_KEY_LENGTH, PROOF_LENGTH, VerificationKey, type Verifier } from './groth16.js';
+export { CHUNK_ROWS, CHUNK_SIGNALS, chunkCount, MAX_VALUE, MIN_VALUE } from './limits.js';
 export { FIELD, poseidon } from './poseidon.js';
 export {
   type CommittedRows,
-  chunkCount,
   claimsOf,
   linksTo,
   type PreparedProof,

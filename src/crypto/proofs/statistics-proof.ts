@@ -16,7 +16,6 @@ import { hash, keyedHash } from '../hashes/hash.js';
 import { feldman } from '../sharing/basis.js';
 import {
   admits,
-  CHUNK_ROWS,
   type ChunkRow,
   type ChunkWitness,
   type ColumnRules,
@@ -24,13 +23,12 @@ import {
   expectColumns,
   figuresOf,
   hashRow,
-  isListOf,
-  isValue,
   publicSignals,
 } from './chunk.js';
 import { proveEqualOpenings, scalarAt, verifyEqualOpenings } from './equal-openings.js';
 import { proofError } from './error.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
+import { CHUNK_ROWS, chunkCount, isListOf, isValue, pairsOf } from './limits.js';
 import { isElement } from './poseidon.js';
 
 /**
@@ -82,19 +80,12 @@ export interface StatisticsProof extends CommittedRows {
   readonly proofs: readonly Uint8Array[];
 }
 
-const pairsOf = (columns: number): number => Math.ceil(columns / 2);
 const linkLength = (columns: number): number => 2 + 3 * columns + pairsOf(columns);
 const upTo = (length: number): number[] => Array.from({ length }, (_, i) => i);
 /**
  * Converts a digest to a field element by dropping its first byte. The remaining 248 bits need no reduction.
  */
 const elementOf = (digest: Uint8Array): bigint => bytesToNumberBE(digest.subarray(1));
-
-/** Returns the number of Groth16 proofs for a table of this size. */
-export const chunkCount = (rows: number, columns: number): number =>
-  [rows, columns].every((count) => Number.isSafeInteger(count) && count >= 0)
-    ? Math.ceil(rows / CHUNK_ROWS) * pairsOf(columns)
-    : wrongType('rows and columns', 'counts');
 
 /**
  * Returns the canonical codec for a proof of at most `rows` rows and `columns` columns. It checks lengths and

@@ -1,4 +1,4 @@
-import { REED_SOLOMON_WASM } from './reed-solomon-wasm.js';
+import { reedSolomonModule } from './reed-solomon-module.js';
 
 /** The part of the WebAssembly API that is used here. The core is compiled without the DOM's types. */
 declare const WebAssembly: {
@@ -37,9 +37,7 @@ let current: Coder | undefined;
  * large.
  */
 function coder(): Coder {
-  compiled ??= new WebAssembly.Module(
-    Uint8Array.from(atob(REED_SOLOMON_WASM), (character) => character.charCodeAt(0)),
-  );
+  compiled ??= new WebAssembly.Module(reedSolomonModule());
   if (!current || current.memory.buffer.byteLength > MAX_MEMORY)
     current = new WebAssembly.Instance(compiled).exports as Coder;
   return current;

@@ -1,18 +1,18 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import {
-  CHUNK_ROWS,
-  CHUNK_SIGNALS,
-  type ColumnRules,
-  isValue,
-  MAX_VALUE,
-  MIN_VALUE,
-} from '../../crypto/proofs/chunk.js';
+import type { ColumnRules } from '../../crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
 import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
-import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
+import {
+  CHUNK_ROWS,
+  CHUNK_SIGNALS,
+  chunkCount,
+  isValue,
+  MAX_VALUE,
+  MIN_VALUE,
+} from '../../crypto/proofs/limits.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ProtocolParameters } from './parameters.js';

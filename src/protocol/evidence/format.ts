@@ -16,9 +16,9 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { CHUNK_SIGNALS } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
+import { CHUNK_SIGNALS } from '../../crypto/proofs/limits.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
 import { MAX_FRAGMENTS } from '../../crypto/slices/fragments.js';
 import { MAX_BANKS } from '../config/manifest.js';

@@ -1,6 +1,6 @@
 import { joinBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { isValue } from '../../crypto/proofs/chunk.js';
+import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';

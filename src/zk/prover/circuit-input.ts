@@ -1,4 +1,5 @@
-import { CHUNK_ROWS, type ChunkWitness, publicSignals } from '../../crypto/proofs/chunk.js';
+import { type ChunkWitness, publicSignals } from '../../crypto/proofs/chunk.js';
+import { CHUNK_ROWS } from '../../crypto/proofs/limits.js';
 import { FIELD } from '../../crypto/proofs/poseidon.js';
 
 /** Converts a witness to the named inputs of the template `StatisticsChunk(size)`. The result is secret. */

@@ -10,7 +10,7 @@ import {
   MAX_CODED,
   MAX_FRAGMENTS,
 } from '../../../src/crypto/slices/erasure.js';
-import { REED_SOLOMON_WASM } from '../../../src/crypto/slices/reed-solomon-wasm.js';
+import { reedSolomonModule } from '../../../src/crypto/slices/reed-solomon-module.js';
 import { codeOf, NONSENSE, pick, randomness, subsets } from '../fixtures/sharing-fixture.js';
 
 // The code a second time, with nothing but tables of GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1.
@@ -274,7 +274,7 @@ describe('the coder', () => {
     const path =
       '../../../node_modules/@digitaldefiance/reed-solomon-erasure.wasm/dist/reed_solomon_erasure_bg.wasm';
     const module = readFileSync(new URL(path, import.meta.url));
-    expect(REED_SOLOMON_WASM === module.toString('base64'), 'run tools/inline-reed-solomon.mjs').toBe(true);
+    expect(module.equals(reedSolomonModule()), 'run tools/inline-reed-solomon.mjs').toBe(true);
   });
 
   it('stays whole over many codings of changing shape, and its memory does not grow with them', async () => {
