@@ -19,7 +19,7 @@ import {
   reconcileOutcome,
   signOverrideSet,
 } from 'concordat/protocol';
-import { createConsortium, memoisedSuite, Random } from 'concordat/sim';
+import { createTestConsortium } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
 mkdirSync(out);
@@ -35,15 +35,13 @@ const schema = defineSchema({
     payee: { type: 'string', sensitive: true },
   },
 });
-const suite = memoisedSuite(await loadSuite());
+const suite = await loadSuite();
 const ids = ['north', 'south', 'east', 'west'];
-const { manifest, secrets } = createConsortium({
+const { manifest, secrets } = await createTestConsortium({
   name: 'clearing',
-  ids,
-  faults: 1,
+  banks: ids,
   schema,
-  suite,
-  random: new Random(1),
+  seed: 1,
   parameters: { statistics: 'none' },
 });
 

@@ -9,7 +9,7 @@ const halfMute = defineAdversary({
   attack: (outgoing) => outgoing.filter(({ to }) => to % 2 === 0),
 });
 
-const report = await simulate({
+const { report } = await simulate({
   banks: 10,
   records: 300,
   divergence: 0.02,

@@ -9,7 +9,7 @@ const deserter = defineAdversary({
   trigger: ({ now }) => now > 1000,
 });
 
-const report = await simulate({
+const { report } = await simulate({
   banks: 7,
   records: 500,
   // On 2% of the keys, no version has enough support among honest banks. These keys are decided field by

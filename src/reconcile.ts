@@ -123,7 +123,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     optionError('onProgress', 'is not a function');
   signalOption(signal)?.throwIfAborted();
   // Loaded on demand, so that a program that makes no dry run does not load its host and the derivation of keys.
-  const [{ setUpReconcile }, { runLocally }, documents, { explainWithAllRecords }] = await Promise.all([
+  const [{ setUpReconcile }, { runLocally }, documents, { shownResult }] = await Promise.all([
     import('./protocol/local/options.js'),
     import('./protocol/local/local-run.js'),
     import('./protocol/seal/documents.js'),
@@ -134,16 +134,13 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress });
 
   const ids = setup.banks.map(({ id }) => id);
-  const { reportOf = null } = setup;
-  const reader = reportOf === null ? record.sealed.findIndex((each) => each?.outcome) : ids.indexOf(reportOf);
-  const outcome = record.sealed[reader]?.outcome;
-  const revealed = outcome && reportOf === null && explainWithAllRecords(record, reader, outcome, ids);
+  const result = shownResult(record, ids, setup.reportOf ?? null);
   return {
-    agreement: Boolean(outcome),
-    ...reconciledTable(schema, { rows: [], breaks: [], explanations: [], ...outcome, ...revealed }),
+    agreement: result !== null,
+    ...reconciledTable(schema, result?.shown ?? { rows: [], breaks: [], explanations: [] }),
     manifest: documents.manifestDocument(consortium.manifest),
-    seal: outcome ? documents.sealDocument(consortium.manifest, record.sealed[reader]!.seal) : null,
-    statistics: statisticsByName(schema, outcome?.statistics ?? null),
+    seal: result && documents.sealDocument(consortium.manifest, result.seal),
+    statistics: statisticsByName(schema, result?.outcome.statistics ?? null),
     traffic: record.traffic.total,
   };
 }

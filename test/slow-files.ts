@@ -126,6 +126,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sim/run/disputed.test.ts',
   'test/sim/run/failed-banks-disputed.test.ts',
   'test/sim/run/failed-banks.test.ts',
+  'test/sim/run/public-simulate.test.ts',
   'test/sim/run/simulate-rules.test.ts',
   'test/sim/run/simulate.test.ts',
   'test/zk/ceremony.test.ts',

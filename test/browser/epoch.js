@@ -1,9 +1,8 @@
 // What runs in the browser, and in Node to compare: one epoch on every layer of the core, and what came of it.
 import { Dataset, defineSchema, isConcordatError, verifySeal } from 'concordat';
 import { hash, merkle } from 'concordat/crypto';
-import { formatValue } from 'concordat/data';
 import { loadManifest, ManifestSetup, readSeal, verifyEvidence } from 'concordat/protocol';
-import { adversaries, simulateDatasets } from 'concordat/sim';
+import { adversaries, simulate } from 'concordat/sim';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -26,20 +25,20 @@ function datasetOf(bank) {
 /** An epoch of four banks, one of which equivocates. */
 export async function runEpoch() {
   const names = ['north', 'south', 'east', 'west'];
-  const { report, rows, manifest, seal } = await simulateDatasets({
+  const { report, rows, manifest, seal } = await simulate({
     schema,
     datasets: Object.fromEntries(names.map((name, i) => [name, datasetOf(i)])),
     adversaries: { west: adversaries.equivocate },
     seed: 3,
   });
   const { signers, resultRoot } = await verifySeal(manifest, seal);
-  const disputed = rows.find(({ values }) => values[0] === 40n);
+  const disputed = rows.find(({ account }) => account === 40n);
   return {
     agreement: report.agreement,
     violations: report.violations,
     records: report.records,
     disputed: report.keys.disputed,
-    balance: formatValue(schema.fields[2], disputed.values[2]),
+    balance: disputed.balance,
     signers: signers.length,
     root: resultRoot,
     proven: report.perBank.flatMap(({ id, evidence }) =>

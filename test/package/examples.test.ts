@@ -23,6 +23,7 @@ const MODULES = [
   'schema-migration',
   'library',
   'own-protocol',
+  'epochs',
 ].map((name) => `${name}.mjs`);
 let printed: ReadonlyMap<string, string>;
 beforeAll(async () => {
@@ -71,6 +72,14 @@ describe('the examples', () => {
     expect(printed.match(/ honest +agreed$/gm)?.length).toBe(7);
     expect(printed).toContain('all honest banks sealed the same result: true\nguarantees violated: 0');
     expect(printed).toContain('right cells: 100.00 %');
+  });
+
+  it('epochs: the breaks go away, one bank misses an epoch, and naive broadcast takes far more', () => {
+    const epochs = [
+      ...printedBy('epochs.mjs').matchAll(/^(\d) banks sealed (\d+) breaks in (\d+) .* (\d+)$/gm),
+    ];
+    expect(epochs.map(([, banks, breaks]) => `${banks} ${breaks}`)).toEqual(['4 20', '3 8', '4 0']);
+    for (const [, , , bytes, naive] of epochs) expect(5 * Number(bytes)).toBeLessThan(Number(naive));
   });
 
   it('schema migration: blocked by three, then approved by seven, for that schema alone', () => {

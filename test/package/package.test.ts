@@ -107,7 +107,7 @@ const FAULTS = {
   example: examplesIn('wrong.ts', WRONG_EXAMPLE)[0]!.code,
   internal: `import 'concordat/dist/protocol/epoch.js';`,
   unknown: `import 'concordat/node_modules';`,
-  index: `import { simulate } from 'concordat/sim'; (await simulate()).perBank[0].id;`,
+  index: `import { simulate } from 'concordat/sim'; (await simulate()).report.perBank[0].id;`,
   optional: `import { simulate } from 'concordat/sim'; await simulate({ seed: undefined });`,
   missing: `import { verifySeal } from 'concordat'; const { nothing } = await verifySeal({}, {}); void nothing;`,
 };

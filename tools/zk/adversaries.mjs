@@ -14,7 +14,7 @@ import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
-import { simulate } from '../../dist/sim/run/simulate.js';
+import { simulationReport } from '../../dist/sim/run/generated-run.js';
 import { openProver } from '../../dist/zk/index.js';
 import { importTestModule } from '../import-test-module.mjs';
 
@@ -41,7 +41,14 @@ function printResult(what, faults) {
 
 async function run(banks, name, prover, seed) {
   const data = { records: 24, divergence: 0.1, disputed: 0.1 };
-  const report = await simulate({ banks, ...data, seed, adversaries: [name], proofs: 'required', prover });
+  const report = await simulationReport({
+    banks,
+    ...data,
+    seed,
+    adversaries: [name],
+    proofs: 'required',
+    prover,
+  });
   const attackers = (report.proofs ?? []).filter(({ bank }) =>
     report.perBank.some(({ id, honest }) => id === bank && !honest),
   );

@@ -229,8 +229,8 @@ async function runEpoch(
   options: ReconcileOptions,
 ): Promise<ReconcileOutcome> {
   if (adversary.length === 0 && !baseline && !compress) return dryRun(options);
-  const { simulateDatasets } = await import('../../sim/run/simulate-datasets.js');
-  return simulateDatasets({
+  const { datasetsOutcome } = await import('../../sim/run/datasets-run.js');
+  return datasetsOutcome({
     ...options,
     adversaries: Object.fromEntries(adversary.map((each) => [each.bank, each.adversary])),
     baseline: baseline || compress,

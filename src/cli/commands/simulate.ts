@@ -5,12 +5,14 @@ import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
-import type { OutcomeDetails } from '../../report/model/outcome-details.js';
+import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { label, widthOf, wrapped } from '../../report/terminal/layout.js';
 import { summarise } from '../../report/terminal/summary.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
-import { simulate } from '../../sim/run/simulate.js';
+import { planGeneratedRun } from '../../sim/run/generated-run.js';
+import { naiveReport } from '../../sim/run/naive-report.js';
+import { runConsortium } from '../../sim/run/run.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
@@ -93,7 +95,7 @@ function listAdversaries({ json }: SimulateFlags): void {
 }
 
 async function run(flags: SimulateFlags): Promise<void> {
-  const { adversary, latency, report: pageFile, breaks: breaksFile, json, ...libraryFlags } = flags;
+  const { adversary, latency, report: pageFile, breaks: breaksFile, json, protocol, ...libraryFlags } = flags;
   if (breaksFile !== undefined && flags.protocol === 'naive')
     usageError('--breaks: naive broadcast reports no breaks');
   const files = [pageFile, breaksFile].filter((file) => file !== undefined);
@@ -101,16 +103,19 @@ async function run(flags: SimulateFlags): Promise<void> {
   if (files.length === 2 && resolve(files[0]!) === resolve(files[1]!))
     usageError('--report and --breaks name the same file');
   const progress = progressOn(process.stderr);
-  let details = null as OutcomeDetails | null;
-  const report = await simulate({
+  const options = {
     ...libraryFlags,
     ...(await dryRunOptionsOf(flags, progress.show)),
     ...(adversary && { adversaries: adversary }),
     ...(latency !== undefined && { latencyMs: latency }),
-    onDetails: (found) => {
-      details = found;
-    },
-  }).finally(progress.clear);
+  };
+  const { report, details } = await planGeneratedRun(options)
+    .then((plan) => {
+      if (protocol === 'naive') return { report: naiveReport(plan), details: null };
+      const finished = runConsortium(plan);
+      return { report: finished.report, details: dryRunDetails(finished, finished.timeline) };
+    })
+    .finally(progress.clear);
   progress.show('writing the result');
   if (pageFile !== undefined) {
     // The report lists these options only if they were given, but the page lists all.

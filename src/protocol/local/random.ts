@@ -40,6 +40,8 @@ export function xoshiro128(state: Uint32Array): () => number {
  * Seeds and labels are hashed with SHA-256, so neighbouring seeds give unrelated streams. The output is *not*
  * cryptographically secure: xoshiro128** can be predicted from a few outputs. Use keys derived from it only
  * in dry runs.
+ * @category Adversaries
+ * @stable
  */
 export class Random {
   readonly #key: Uint8Array;
@@ -48,7 +50,7 @@ export class Random {
   /**
    * Creates a generator.
    * @param seed a safe integer, a text or bytes; the number 1 and the text "1" are different seeds
-   * @throws {@link RandomError} `RANDOM_SEED_INVALID` for a number that is not a safe integer
+   * @throws `RANDOM_SEED_INVALID` for a number that is not a safe integer
    */
   constructor(seed: number | string | Uint8Array) {
     this.#key = seedKey(seed);
@@ -80,7 +82,7 @@ export class Random {
   /**
    * Returns a uniform integer from 0 to `bound` − 1, by rejection sampling.
    * @param bound 1 to 2^53 − 1
-   * @throws {@link RandomError} `RANDOM_BOUND_INVALID`
+   * @throws `RANDOM_BOUND_INVALID`
    */
   int(bound: number): number {
     if (!Number.isSafeInteger(bound) || bound < 1) boundError('bound', bound);
@@ -96,7 +98,7 @@ export class Random {
   /**
    * Returns random bytes.
    * @param length 0 to 2^32 − 1
-   * @throws {@link RandomError} `RANDOM_BOUND_INVALID`
+   * @throws `RANDOM_BOUND_INVALID`
    */
   bytes(length: number): Uint8Array {
     if (!Number.isSafeInteger(length) || length < 0 || length >= 2 ** 32) boundError('length', length);
@@ -120,7 +122,7 @@ export class Random {
 
   /**
    * Returns one of the items, uniformly.
-   * @throws {@link RandomError} `RANDOM_NOTHING_TO_PICK` if there are none
+   * @throws `RANDOM_NOTHING_TO_PICK` if there are none
    */
   pick<T>(items: readonly T[]): T {
     if (items.length === 0)

@@ -19,7 +19,7 @@ import { bankStates } from './bank-state.js';
 import { epochReport } from './epoch-report.js';
 import { nameOutcome, type OutcomeDetails } from './outcome-details.js';
 import type { BankReport, EpochReport, Report, Timeline } from './report.js';
-import { explainWithAllRecords } from './revealed.js';
+import { shownResult } from './revealed.js';
 
 /** The result of `reconcile`, as the first bank that follows the protocol holds it. */
 export interface ReconcileOutcome extends OutcomeDetails {
@@ -166,13 +166,9 @@ export function dryRunDetails(
   const { schema, reportOf = null } = setup;
   const { manifest } = consortium;
   const ids = manifest.banks.map(({ id }) => id);
-  const isReader = (bank: number): boolean =>
-    reportOf === null ? !adversaries.has(bank) : ids[bank] === reportOf;
-  const reader = last.sealed.findIndex((output, bank) => output?.outcome && isReader(bank));
-  const outcome = last.sealed[reader]?.outcome;
+  const result = shownResult(last, ids, reportOf, (bank) => !adversaries.has(bank));
   const context = { reportOf, schema, parameters: manifest.parameters, timeline };
-  if (!outcome)
+  if (!result)
     return { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [], explanations: [], ...context };
-  const revealed = reportOf === null ? explainWithAllRecords(last, reader, outcome, ids) : null;
-  return { ...nameOutcome(manifest, outcome, revealed ?? outcome), ...context };
+  return { ...nameOutcome(manifest, result.outcome, result.shown), ...context };
 }

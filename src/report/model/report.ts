@@ -10,7 +10,11 @@ import type { ProofReport } from './proofs-report.js';
 /** The state of a bank after an epoch, as the honest banks see it. {@link BankReport.state} explains the values. */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
 
-/** One bank in a {@link Report}. */
+/**
+ * One bank in a {@link Report}.
+ * @category Reports
+ * @stable
+ */
 export interface BankReport {
   /** The bank's name. */
   readonly id: string;
@@ -54,7 +58,11 @@ export interface BankReport {
   readonly verifications: number;
 }
 
-/** The number of keys in the union of the inputs, by class. */
+/**
+ * The number of keys in the union of the inputs, by class.
+ * @category Reports
+ * @stable
+ */
 export interface KeyCounts extends Totals {
   /** All keys: the sum of `unanimous`, `settled`, `disputed` and `unvouched`. */
   readonly total: number;
@@ -85,7 +93,11 @@ export interface DifferenceReport {
   readonly limit: number;
 }
 
-/** The column statistics that the banks opened in an epoch. Numbers are decimal texts in the field's scale. */
+/**
+ * The column statistics that the banks opened in an epoch. Numbers are decimal texts in the field's scale.
+ * @category Reports
+ * @stable
+ */
 export interface StatisticsReport {
   /** States whether only the sum over all banks was opened, or each bank's figures. */
   readonly mode: StatisticsMode;
@@ -102,7 +114,7 @@ export interface StatisticsReport {
     readonly mean: string | null;
   }[];
   /**
-   * The banks whose figures lie far from the others' (see `statisticsOutliers`); empty unless the mode is `open`. An honest bank can
+   * The banks whose figures lie far from the others'; empty unless the mode is `open`. An honest bank can
    * be an outlier, and a Byzantine bank need not be one.
    */
   readonly outliers: readonly {
@@ -112,7 +124,11 @@ export interface StatisticsReport {
   }[];
 }
 
-/** The figures of one epoch. */
+/**
+ * The figures of one epoch.
+ * @category Reports
+ * @stable
+ */
 export interface EpochReport {
   /** The epoch's number, from 0. */
   readonly epoch: number;
@@ -189,7 +205,11 @@ export interface EpochReport {
   readonly inventedRows?: number | null;
 }
 
-/** The cost of naive broadcast, in which every bank sends all its records to all others, on the same data and network. */
+/**
+ * The cost of naive broadcast, in which every bank sends all its records to all others, on the same data and network.
+ * @category Reports
+ * @stable
+ */
 export interface NaiveReport {
   /** The number of messages sent. */
   readonly messages: number;
@@ -202,7 +222,12 @@ export interface NaiveReport {
   readonly compressedBytes: number | null;
 }
 
-/** The report of `reconcile` and `simulate`: the public JSON, version 1. Figures outside `byEpoch` are those of the last epoch. */
+/**
+ * The figures of a dry run, as `concordat simulate --json` and `concordat reconcile --json` print them. Figures
+ * outside `byEpoch` are those of the last epoch.
+ * @category Reports
+ * @stable
+ */
 export interface Report extends Omit<EpochReport, 'epoch'> {
   /** The version of the format. It rises when a member changes its meaning. */
   readonly version: 1;
@@ -242,7 +267,11 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly durationMs: number;
 }
 
-/** The report of `simulate`, which always measures the baseline. */
+/**
+ * The report of a simulation, in which naive broadcast and the lower bound are always measured.
+ * @category Reports
+ * @stable
+ */
 export interface SimulationReport extends Report {
   /** The cost of naive broadcast. */
   readonly naive: NaiveReport;
@@ -278,7 +307,11 @@ export interface Flow {
   readonly bytes: number;
 }
 
-/** The messages of one simulated epoch over time. Messages that never arrived are not included. */
+/**
+ * The messages of one simulated epoch over time. Messages that never arrived are not included.
+ * @category Reports
+ * @stable
+ */
 export interface Timeline {
   /** The network's delay bound Δ in milliseconds. */
   readonly deltaMs: number;

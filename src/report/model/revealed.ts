@@ -4,6 +4,7 @@ import { describeOutcome, type Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 
 /**
  * Computes the breaks and explanations of a result from the datasets of all banks, which only a dry run has.
@@ -55,4 +56,34 @@ function fits({ column }: ConflictRow, entries: readonly (Entry | null)[], place
     const isSame = entry !== null && equalBytes(entry.digest, own.digest);
     return column[other] === 0 || entry === null || isSame === (column[other] === column[place]);
   });
+}
+
+/** An epoch's result as a dry run shows it. */
+export interface ShownResult {
+  readonly seal: Seal;
+  readonly outcome: Outcome;
+  /** The outcome with the breaks and explanations that are shown. */
+  readonly shown: Outcome;
+}
+
+/**
+ * Returns the result that one bank holds, or null if it has none.
+ * @param reportOf the bank whose own view is shown. With null, the first honest bank that has a result is taken, and
+ * its breaks and explanations show the records of all banks.
+ */
+export function shownResult(
+  record: EpochRecord,
+  ids: readonly string[],
+  reportOf: string | null,
+  isHonest: (bank: number) => boolean = () => true,
+): ShownResult | null {
+  const reader =
+    reportOf === null
+      ? record.sealed.findIndex((each, bank) => each?.outcome && isHonest(bank))
+      : ids.indexOf(reportOf);
+  const sealed = record.sealed[reader];
+  if (!sealed?.outcome) return null;
+  const { seal, outcome } = sealed;
+  const revealed = reportOf === null ? explainWithAllRecords(record, reader, outcome, ids) : null;
+  return { seal, outcome, shown: { ...outcome, ...revealed } };
 }

@@ -14,7 +14,7 @@ import { BATCH_SIZE } from '../../replication/operations/operation.js';
 import { ENGINE_NAMES } from '../../replication/setup.js';
 import type { Comparison, ComparisonRow, Expectation, OperationsRow } from '../../report/model/comparison.js';
 import type { Report } from '../../report/model/report.js';
-import { simulate } from '../run/simulate.js';
+import { simulationReport } from '../run/generated-run.js';
 import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
 import { FAULTS } from './faults.js';
 import { dryRunConsortium, spreadOverClients } from './workload.js';
@@ -90,7 +90,7 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
         onProgress?.(`${banks} banks, ${protocol}, fault: ${fault}`);
         const adversaries = fault === 'none' ? [] : [fault];
         // Statistics are off because naive broadcast has no secret sums to compare them with.
-        const report = await simulate({
+        const report = await simulationReport({
           protocol,
           banks,
           records: parameters.records,

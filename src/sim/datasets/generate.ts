@@ -75,17 +75,24 @@ export interface GeneratedDatasets {
   readonly truth: Dataset;
 }
 
-const CURRENCIES = ['EUR', 'USD', 'GBP', 'CHF', 'JPY', 'SEK', 'PLN'];
+const CURRENCIES = ['EUR', 'USD', 'GBP', 'CHF', 'JPY', 'SEK', 'PLN'] as const;
 
 /**
  * The schema of interbank payments: 8 fields and about 100 canonical bytes per record. A disputed amount is
  * resolved to the median, with a tolerance of five cents. All other fields are resolved by majority.
  */
 export const PAYMENTS: Schema = paymentsWith('vote');
+/**
+ * The schema of the generated payments. Its key is `payment`, and its other fields are `beneficiary`, `account`,
+ * `amount`, `currency`, `valueDate`, `bookedAt` and `cleared`.
+ * @category Test data
+ * @stable
+ */
+export type PaymentsSchema = ReturnType<typeof paymentsWith>;
 /** The payments schema in which a bank that lacks a record abstains. */
 const ABSTAINING: Schema = paymentsWith('abstain');
 
-function paymentsWith(absence: Schema['absence']): Schema {
+function paymentsWith(absence: Schema['absence']) {
   return defineSchema({
     name: 'interbank-payments',
     version: 1,

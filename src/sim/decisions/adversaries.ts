@@ -3,16 +3,7 @@ import type { DecisionVoter } from '../../replication/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../replication/decisions/votes.js';
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../network/world.js';
 
-/**
- * The strategies of a Byzantine voter. A decision runs in attempts, each with one or more rounds of votes.
- *
- * - `silent` sends nothing.
- * - `change-vote` approves in round 1 and rejects in round 2.
- * - `two-faced` echoes each bank's own vote.
- * - `hoard` helps some banks reach the last round, withholds the certificate, and shows old locks.
- * - `forge` sends false quorums and accusations.
- * - `flood` sends noise, and votes for attempts far in the future.
- */
+/** The names of all strategies of a Byzantine voter. */
 export const DECISION_ADVERSARIES = [
   'silent',
   'change-vote',
@@ -22,7 +13,18 @@ export const DECISION_ADVERSARIES = [
   'flood',
 ] as const;
 
-/** One of {@link DECISION_ADVERSARIES}. */
+/**
+ * The strategy of a Byzantine voter. A decision runs in attempts, each with one or more rounds of votes.
+ *
+ * - `silent` sends nothing.
+ * - `change-vote` approves in round 1 and rejects in round 2.
+ * - `two-faced` echoes each bank's own vote.
+ * - `hoard` helps some banks reach the last round, withholds the certificate, and shows old locks.
+ * - `forge` sends false quorums and accusations.
+ * - `flood` sends noise, and votes for attempts far in the future.
+ * @category Adversaries
+ * @experimental
+ */
 export type DecisionAdversary = (typeof DECISION_ADVERSARIES)[number];
 
 /**

@@ -19,7 +19,11 @@ import { type NetworkPreset, networkPreset } from '../network/presets.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from './adversaries.js';
 import { DecisionSimulation } from './simulation.js';
 
-/** A bank in a simulated decision. */
+/**
+ * A bank in a simulated decision.
+ * @category Simulating
+ * @experimental
+ */
 export interface SimulatedVoter {
   /** The bank's name. */
   readonly id: string;
@@ -34,7 +38,11 @@ export interface SimulatedVoter {
   readonly adversary?: DecisionAdversary | undefined;
 }
 
-/** The options of {@link simulateDecision}. */
+/**
+ * The options of {@link simulateDecision}.
+ * @category Simulating
+ * @experimental
+ */
 export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
   /** The banks, 1 to 100 of them. At least one must be honest. */
   readonly banks: readonly SimulatedVoter[];
@@ -46,7 +54,11 @@ export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
   readonly seed?: number | undefined;
 }
 
-/** The result of {@link simulateDecision}. */
+/**
+ * The result of {@link simulateDecision}.
+ * @category Simulating
+ * @experimental
+ */
 export interface SimulatedDecision {
   /** The manifest. It is marked as a dry run, because its keys follow from the seed. */
   readonly manifest: Manifest;
@@ -68,7 +80,9 @@ export interface SimulatedDecision {
 /**
  * Runs a decision among banks in this process, with real keys and signatures on a simulated network. The
  * banks make further attempts until all honest ones have a certificate or their `votes` run out.
- * @throws `OptionError`, `DecisionError`, `TOO_MANY_FAULTS`
+ * @throws `OPTION_INVALID`, `DecisionError`, `TOO_MANY_FAULTS`
+ * @category Simulating
+ * @experimental
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
   expectKnownOptions(options, {

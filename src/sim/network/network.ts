@@ -13,6 +13,8 @@ export type NetworkError = {
 /**
  * A period during which banks in different groups cannot reach each other. A bank that is in no group can
  * reach all banks.
+ * @category Networks
+ * @stable
  */
 export interface Partition {
   /** The time at which the partition starts, in milliseconds. */
@@ -44,6 +46,8 @@ export interface Instability {
  *
  * Links are reliable, like TCP: a message that is lost or blocked by a partition is retransmitted until it
  * arrives. Messages that were not lost, blocked or reordered arrive in the order in which they were sent.
+ * @category Networks
+ * @stable
  */
 export interface NetworkModel {
   /** The name shown in reports. */
@@ -78,8 +82,8 @@ export interface NetworkModel {
   readonly unstable?: Instability;
   /**
    * The Δ that a manifest for this network should state: an upper bound on the delay of a message that is
-   * neither lost nor blocked by a partition, provided that uplinks are not congested. It exceeds
-   * {@link propagationBoundMs}.
+   * neither lost nor blocked by a partition, provided that uplinks are not congested. It should
+   * exceed the sum of the longest latency, distance, jitter and reordering.
    */
   readonly deltaMs: number;
 }

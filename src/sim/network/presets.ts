@@ -9,8 +9,12 @@ import {
 /** The names of the built-in networks. */
 export const NETWORK_PRESETS = ['synchronous', 'wan', 'lossy', 'partition'] as const;
 
-/** The name of a built-in network. */
-export type NetworkPreset = (typeof NETWORK_PRESETS)[number];
+/**
+ * The name of a built-in network. {@link networkPreset} describes them.
+ * @category Networks
+ * @stable
+ */
+export type NetworkPreset = 'synchronous' | 'wan' | 'lossy' | 'partition';
 
 /** The highest latency that {@link networkPreset} accepts, in milliseconds. */
 export const MAX_LATENCY_MS = 60_000;
@@ -59,10 +63,12 @@ const LOSSES_IN_DELTA = 3;
  * - `partition`: like `synchronous`, but from Δ until 20Δ the banks are split so that no group has a quorum: two
  *   halves, plus one isolated bank if their number is odd. Δ does not hold until the partition heals.
  *
- * @param options.latencyMs the maximum one-way latency before jitter, a whole number from 0 to {@link MAX_LATENCY_MS}.
+ * @param options.latencyMs the maximum one-way latency before jitter, a whole number from 0 to 60,000.
  * The default is 50 ms, or 120 ms for `wan`.
  * @param options.banks the number of banks
- * @throws `NetworkError`
+ * @throws `NETWORK_INVALID`
+ * @category Networks
+ * @stable
  */
 export function networkPreset(
   name: NetworkPreset,

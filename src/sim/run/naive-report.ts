@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { optionError } from '../../data/option-error.js';
 import { quorum } from '../../protocol/config/quorum.js';
 import { freshBytes } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
@@ -16,8 +17,12 @@ import type { RunOptions } from './run.js';
  * Runs only naive broadcast, and reports it in the same form as the protocol. It certifies nothing, so the
  * figures of certificates are zero. A Byzantine bank broadcasts the records that its adversary altered, or
  * else is silent.
+ * @throws `OPTION_INVALID` for proofs or the private profile
  */
 export function naiveReport(options: RunOptions): SimulationReport {
+  if (options.prover) optionError('proofs', 'cannot go with naive broadcast');
+  if (options.oprfLimits)
+    optionError('profile', 'cannot be private in naive broadcast, which sends every record to all');
   const started = wallClock();
   const { epochs, faults, adversaries, network, suite, seed } = options;
   const banks = epochs[0]!;

@@ -1,7 +1,7 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
-import { optionError } from '../../data/option-error.js';
+import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectTolerance } from '../../protocol/config/quorum.js';
 import { freshBytes, freshKeys } from '../../protocol/local/consortium.js';
@@ -15,19 +15,73 @@ import type { EpochReport, Report, Timeline } from '../../report/model/report.js
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
+import type { Outage } from '../hosts/consortium-options.js';
 import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
 import type { NetworkModel } from '../network/network.js';
-import { describeNetwork } from '../network/presets.js';
+import {
+  describeNetwork,
+  MAX_LATENCY_MS,
+  NETWORK_PRESETS,
+  type NetworkPreset,
+  networkPreset,
+} from '../network/presets.js';
 
-/** The option of a simulation that controls the compressed baseline. */
-export interface BaselineOptions {
+/** The options that every simulation takes beyond those of a dry run. */
+export interface NetworkOptions {
+  /** The network: the name of a built-in one, or a model of your own. The default is `synchronous`. */
+  readonly network?: NetworkPreset | NetworkModel;
+  /** The longest one-way latency of a built-in network, in milliseconds. */
+  readonly latencyMs?: number;
   /**
-   * Selects whether naive broadcast is also measured compressed, for `naive.compressedBytes` of the report. Compression takes about a
-   * second for 3 MB, so by default it is done only if the distinct datasets have at most 2 MiB together.
+   * Whether naive broadcast is also measured compressed, for `naive.compressedBytes` of the report. That takes about
+   * a second for 3 MB, so by default it is done only if the distinct datasets have at most 2 MiB together.
    */
   readonly compress?: boolean;
+}
+
+/** The names of all {@link NetworkOptions}. */
+export const NETWORK_OPTIONS = { network: true, latencyMs: true, compress: true } as const;
+
+const NETWORK_MEMBERS = {
+  name: true,
+  latencyMs: true,
+  regionsMs: true,
+  jitterMs: true,
+  loss: true,
+  duplicate: true,
+  reorder: true,
+  reorderMs: true,
+  bandwidthBytesPerMs: true,
+  retransmitMs: true,
+  partitions: true,
+  deltaMs: true,
+} as const;
+
+/**
+ * Returns the network that the options select.
+ * @throws `OPTION_INVALID`
+ */
+export function networkOf(
+  { network = 'synchronous', latencyMs }: NetworkOptions,
+  banks: number,
+): NetworkModel {
+  if (typeof network === 'object' && network !== null) {
+    if (latencyMs !== undefined) optionError('latencyMs', 'has no effect on a network model of your own');
+    expectKnownOptions(network, { ...NETWORK_MEMBERS, unstable: true });
+    const missing = Object.keys(NETWORK_MEMBERS).find(
+      (member) => network[member as keyof NetworkModel] === undefined,
+    );
+    if (missing) optionError('network', `lacks ${missing}; start from a model of networkPreset`);
+    return network;
+  }
+  const preset = choiceOption('network', network, NETWORK_PRESETS);
+  if (latencyMs === undefined) return networkPreset(preset, { banks });
+  return networkPreset(preset, {
+    banks,
+    latencyMs: integerOption('latencyMs', latencyMs, 0, MAX_LATENCY_MS),
+  });
 }
 
 /** The validated options of a simulated run. */
@@ -40,6 +94,7 @@ export interface RunOptions extends DryRunSetup {
   readonly network: NetworkModel;
   /** True if a bank without an adversary is known to be honest. That holds for generated data, but not for a user's files. */
   readonly honestKnown: boolean;
+  readonly outages?: readonly Outage[];
   /** False skips naive broadcast, the lower bound and the accuracy. */
   readonly baseline?: boolean;
   readonly compress?: boolean | undefined;
@@ -61,77 +116,130 @@ export function booleanOption(option: string, value: boolean | undefined): boole
   return value;
 }
 
+/** A consortium that runs epoch by epoch under the invariant checker, and collects the figures for a report. */
+export class ConsortiumRun {
+  readonly consortium: SimulatedConsortium;
+  readonly #startedAt = wallClock();
+  readonly #seed: number | Uint8Array;
+  readonly #honest: readonly number[];
+  readonly #recorder: TimelineRecorder;
+  readonly #byEpoch: EpochReport[] = [];
+  #last: EpochRecord | null = null;
+  #delivered = 0;
+
+  /** @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other */
+  constructor(private readonly options: RunOptions) {
+    const { schema, faults, adversaries, network, suite, outages, onProgress } = options;
+    const banks = options.epochs[0]!;
+    expectTolerance(banks.length, faults);
+    onProgress?.(`setting up ${banks.length} banks`);
+    this.#seed = options.seed ?? freshBytes();
+    this.#honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));
+    this.#recorder = new TimelineRecorder(banks.length, network.deltaMs);
+    let oprfMessages = 0;
+    this.consortium = new SimulatedConsortium({
+      schema,
+      banks,
+      faults,
+      adversaries,
+      network,
+      suite,
+      seed: this.#seed,
+      // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
+      ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
+      ...(outages && { outages }),
+      parameters: options.manifestParameters,
+      ...options.rules,
+      proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
+      oprf: options.oprfLimits && {
+        ...options.oprfLimits,
+        onSend: () =>
+          onProgress?.(
+            `requesting OPRF evaluations for epoch ${this.#byEpoch.length + 1}, ${++oprfMessages} messages sent`,
+          ),
+      },
+      onTrace: (event) => {
+        this.#recorder.record(event);
+        if (event.kind === 'deliver' && ++this.#delivered % PROGRESS_EVERY === 0)
+          onProgress?.(`${this.#epochName}, ${this.#delivered} messages delivered`);
+      },
+    });
+  }
+
+  /** The record of the last epoch, or null before the first. */
+  get last(): EpochRecord | null {
+    return this.#last;
+  }
+
+  /**
+   * Runs the next epoch.
+   * @param banks the records of all banks. The first epoch ignores them, because it has those of the options.
+   */
+  runEpoch(banks: readonly BankDataset[]): EpochRecord {
+    const { truths, baseline = true, onProgress } = this.options;
+    const { manifest } = this.consortium.consortium;
+    const truth = truths[this.#byEpoch.length] ?? null;
+    onProgress?.(this.#epochName);
+    this.#delivered = 0;
+    this.#recorder.begin(this.consortium.now);
+    const last = this.consortium.runEpoch(this.#last ? banks.map(({ dataset }) => dataset) : undefined);
+    const honest = this.#present(last);
+    this.#last = last;
+    this.#byEpoch.push(
+      baseline ? measureEpoch(last, { manifest, honest, truth }) : epochReport(last, manifest, honest),
+    );
+    return last;
+  }
+
+  /** Reports on the epochs so far, and measures naive broadcast on the last one's data. */
+  finish(): Run {
+    const { options, consortium: simulation } = this;
+    const last = this.#last!;
+    const run = {
+      setup: options,
+      consortium: simulation.consortium,
+      last,
+      adversaries: options.adversaries,
+      network: describeNetwork(options.network),
+      startedAt: this.#startedAt,
+    };
+    const measured =
+      options.baseline === false ? null : measureBaseline(options, last, this.#present(last), this.#seed);
+    const plain = dryRunReport(run, [...this.#byEpoch]);
+    const report: Report = {
+      ...plain,
+      invariantsChecked: true,
+      violations: [...simulation.checker.violations],
+      naive: measured?.naive ?? null,
+      perBank: plain.perBank.map((bank, i) => ({
+        ...bank,
+        honest: bank.honest ?? (options.honestKnown || null),
+        ...measured?.perBank[i],
+      })),
+    };
+    return { ...run, report, simulation, timeline: this.#recorder.timeline };
+  }
+
+  /** Returns the honest banks that no outage keeps from an epoch. */
+  #present({ epoch }: EpochRecord): readonly number[] {
+    const outages = (this.options.outages ?? []).filter(({ from, until }) => from <= epoch && epoch < until);
+    return this.#honest.filter((bank) => !outages.some((outage) => outage.bank === bank));
+  }
+
+  get #epochName(): string {
+    const number = this.#byEpoch.length + 1;
+    return `epoch ${number} of ${Math.max(number, this.options.epochs.length)}`;
+  }
+}
+
 /**
- * Runs the protocol through all epochs under the invariant checker, and then naive broadcast on the same data and network.
+ * Runs all epochs of the options, or until one does not end.
  * @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other
  */
 export function runConsortium(options: RunOptions): Run {
-  const startedAt = wallClock();
-  const { schema, epochs, faults, adversaries, network, suite, baseline = true, onProgress } = options;
-  const seed = options.seed ?? freshBytes();
-  const banks = epochs[0]!;
-  expectTolerance(banks.length, faults);
-  onProgress?.(`setting up ${banks.length} banks`);
-  const recorder = new TimelineRecorder(banks.length, network.deltaMs);
-  const byEpoch: EpochReport[] = [];
-  let delivered = 0;
-  let oprfMessages = 0;
-  const simulation = new SimulatedConsortium({
-    schema,
-    banks,
-    faults,
-    adversaries,
-    network,
-    suite,
-    seed,
-    // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
-    ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
-    parameters: options.manifestParameters,
-    ...options.rules,
-    proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
-    oprf: options.oprfLimits && {
-      ...options.oprfLimits,
-      onSend: () =>
-        onProgress?.(
-          `requesting OPRF evaluations for epoch ${byEpoch.length + 1}, ${++oprfMessages} messages sent`,
-        ),
-    },
-    onTrace: (event) => {
-      recorder.record(event);
-      if (event.kind === 'deliver' && ++delivered % PROGRESS_EVERY === 0)
-        onProgress?.(`epoch ${byEpoch.length + 1} of ${epochs.length}, ${delivered} messages delivered`);
-    },
-  });
-  const { consortium } = simulation;
-  const { manifest } = consortium;
-  const honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));
-  let last!: EpochRecord;
-  for (const [epoch, data] of epochs.entries()) {
-    onProgress?.(`epoch ${epoch + 1} of ${epochs.length}`);
-    delivered = 0;
-    recorder.begin(simulation.now);
-    last = simulation.runEpoch(epoch === 0 ? undefined : data.map(({ dataset }) => dataset));
-    const truth = options.truths[epoch] ?? null;
-    byEpoch.push(
-      baseline ? measureEpoch(last, { manifest, honest, truth }) : epochReport(last, manifest, honest),
-    );
-    if (!last.complete) break;
-  }
-  const run = { setup: options, consortium, last, adversaries, network: describeNetwork(network), startedAt };
-  const measured = baseline ? measureBaseline(options, last, honest, seed) : null;
-  const plain = dryRunReport(run, byEpoch);
-  const report: Report = {
-    ...plain,
-    invariantsChecked: true,
-    violations: [...simulation.checker.violations],
-    naive: measured?.naive ?? null,
-    perBank: plain.perBank.map((bank, i) => ({
-      ...bank,
-      honest: bank.honest ?? (options.honestKnown || null),
-      ...measured?.perBank[i],
-    })),
-  };
-  return { ...run, report, simulation, timeline: recorder.timeline };
+  const run = new ConsortiumRun(options);
+  for (const banks of options.epochs) if (!run.runEpoch(banks).complete) break;
+  return run.finish();
 }
 
 /** Measures naive broadcast of the last epoch's records, and each bank's lower bound. */

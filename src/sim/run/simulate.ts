@@ -1,180 +1,190 @@
-import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
-import { Random } from '../../protocol/local/random.js';
-import { dryRunDetails } from '../../report/model/dry-run-report.js';
-import type { OutcomeDetails } from '../../report/model/outcome-details.js';
-import type { SimulationReport } from '../../report/model/report.js';
-import { resolveAdversary } from '../adversaries/adversaries.js';
+import { optionError } from '../../data/option-error.js';
+import type { CustomRules } from '../../data/outcome/host-rules.js';
+import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { DryRunOptions } from '../../protocol/local/options.js';
+import {
+  type ManifestDocument,
+  manifestDocument,
+  type SealDocument,
+  sealDocument,
+} from '../../protocol/seal/documents.js';
+import type { SimulationReport, Timeline } from '../../report/model/report.js';
+import { shownResult } from '../../report/model/revealed.js';
+import type { AdversaryName } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
-import { generateEpochs } from '../datasets/generate.js';
-import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
-import { naiveReport } from './naive-report.js';
-import { type BaselineOptions, booleanOption, type RunOptions, runConsortium } from './run.js';
+import type { PaymentsSchema } from '../datasets/generate.js';
+import { type DatasetsRunOptions, planDatasetsRun } from './datasets-run.js';
+import { type GeneratedOptions, type GeneratedRunOptions, planGeneratedRun } from './generated-run.js';
+import { type NetworkOptions, type Run, runConsortium } from './run.js';
 
-/** The options of {@link simulate}. All have defaults. There is no `functions`, because the generated schema names none. */
-export interface SimulateOptions extends Omit<DryRunOptions, 'functions'>, BaselineOptions {
-  /** The number n of banks, from 1 to 256; 7 by default. */
-  readonly banks?: number;
-  /** The number of banks that are Byzantine: by default f if adversaries are named, and 0 otherwise. Above f no guarantee holds. */
-  readonly actualFaults?: number;
-  /** The number of records in the generated table; 1000 by default. */
-  readonly records?: number;
-  /** The share of keys on which one honest bank has an error; 0.01 by default. */
-  readonly divergence?: number;
+/** The settings of the simulated consortium and its network. */
+interface ConsortiumSettings extends NetworkOptions {
+  /** The number f of Byzantine banks to tolerate. The default is the most that n banks allow, ⌊(n − 1)/3⌋. */
+  readonly faults?: number;
+  /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */
+  readonly profile?: 'shared' | 'private';
+  /** The column statistics that banks open: totals (the default under `shared`), each bank's own, or none. */
+  readonly statistics?: 'aggregate' | 'open' | 'none';
   /**
-   * The share of keys on which so many honest banks have different errors that no version settles; 0 by default.
-   * This and `divergence` add up to at most 1.
+   * The most records that one bank can be made to disclose in an epoch. Disputed keys beyond the limit stay
+   * unresolved. The default is that of a real bank.
    */
-  readonly disputed?: number;
-  /** The share of keys on which every honest bank's amount is off by up to five cents; 0 by default. */
-  readonly noise?: number;
-  /** The strategies of the Byzantine banks, assigned in turn: names of built-in ones, or your own. */
-  readonly adversaries?: readonly (string | Adversary)[];
-  /** Determines the data, the keys, the network and the adversaries' choices; 1 by default. */
-  readonly seed?: number;
-  /** The number of consecutive epochs; 1 by default. */
-  readonly epochs?: number;
+  readonly disclosureRateLimit?: number;
   /**
-   * The share of records that change from one epoch to the next. Banks make new errors in each epoch. By default every epoch has
-   * entirely new records.
+   * Under `private`, the OPRF evaluations that each bank is granted for an epoch. The default is at least 16, and
+   * covers the changes between generated epochs.
    */
-  readonly change?: number;
-  /** The name of a built-in network; `synchronous` by default. */
-  readonly network?: NetworkPreset;
-  /** The longest one-way latency of the network, in milliseconds. */
-  readonly latencyMs?: number;
-  /** The protocol to run; `naive` runs only the baseline. */
-  readonly protocol?: 'concordat' | 'naive';
-  /** Called at the end with the rows, breaks and explanations of the last epoch. Not called for naive broadcast. */
-  readonly onDetails?: (details: OutcomeDetails) => void;
+  readonly oprfBudget?: number;
+  /** Under `private`, the further evaluations that each bank is granted once. The default covers the largest dataset. */
+  readonly oprfAllowance?: number;
+  /**
+   * Whether banks must prove their statistics in zero knowledge; `none` by default. `required` needs `prover`.
+   * @experimental
+   */
+  readonly proofs?: 'none' | 'required';
+  /**
+   * The prover: one from `openProver` of `concordat/zk`, or `stand-in`, which is fast and proves nothing.
+   * @experimental
+   */
+  readonly prover?: NonNullable<DryRunOptions['prover']>;
+  /** Called with a short description of each stage of the run. */
+  readonly onProgress?: (text: string) => void;
 }
 
-const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
-  banks: true,
-  actualFaults: true,
-  records: true,
-  divergence: true,
-  disputed: true,
-  noise: true,
-  adversaries: true,
-  seed: true,
-  epochs: true,
-  change: true,
-  network: true,
-  latencyMs: true,
-  protocol: true,
-  compress: true,
-  onDetails: true,
-  ...DRY_RUN_OPTIONS,
-};
+/**
+ * The options of {@link simulate} for generated payments. All have defaults.
+ * @category Simulating
+ * @stable
+ */
+export interface SimulateOptions extends GeneratedOptions, ConsortiumSettings {
+  /** The strategies of the Byzantine banks, assigned in turn. The seed chooses those banks. */
+  readonly adversaries?: readonly (AdversaryName | Adversary)[];
+  /**
+   * A function that is asked about every disputed key before the rules of its fields.
+   * @experimental
+   */
+  readonly decide?: NonNullable<CustomRules<PaymentsSchema>['decide']>;
+}
 
 /**
- * Simulates a consortium on generated payment data. The real protocol and cryptography run on a deterministic network under the named
- * adversaries. An invariant checker watches the guarantees, and naive broadcast is measured for comparison.
+ * The options of {@link simulate} for datasets of your own.
+ * @category Simulating
+ * @stable
+ */
+export interface SimulateDatasetsOptions<S extends Schema = Schema>
+  extends ConsortiumSettings,
+    CustomRules<NoInfer<S>> {
+  /** The schema of all datasets. A dataset of any other schema is refused. */
+  readonly schema: S;
+  /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
+  readonly datasets:
+    | Readonly<Record<string, Dataset<NoInfer<S>>>>
+    | readonly { readonly id: string; readonly dataset: Dataset<NoInfer<S>> }[];
+  /** The strategy of each Byzantine bank, by the bank's name. With more than f of them, no guarantee holds. */
+  readonly adversaries?: Readonly<Record<string, AdversaryName | Adversary>>;
+  /** Limits breaks and explanations to what the named honest bank would learn in a real consortium. */
+  readonly reportOf?: string;
+  /**
+   * Makes the keys, the network and the adversaries' choices repeatable. By default they are random. Anyone who
+   * knows the seed can forge the seal.
+   */
+  readonly seed?: number;
+}
+
+/**
+ * The result of a simulation: the table of its last epoch, as `reconcile` returns it, and the measurements. It is
+ * a plain object that `JSON.stringify` accepts.
+ * @category Simulating
+ * @stable
+ */
+export interface SimulationResult<S extends Schema = Schema> extends ReconciledTable<S> {
+  /** The measurements, the state of each bank, and the violations of guarantees. */
+  readonly report: SimulationReport;
+  /** The manifest of the simulated consortium, as JSON. It is marked as a dry run. */
+  readonly manifest: ManifestDocument;
+  /** The seal of the last epoch as JSON. It is null, and the table is empty, if no honest bank has a result. */
+  readonly seal: SealDocument | null;
+  /** The messages of the last epoch over time. */
+  readonly timeline: Timeline;
+}
+
+/**
+ * Simulates a consortium, on generated payments or on datasets of your own. The real protocol and cryptography run
+ * on a simulated network, under the given adversaries. A checker watches the guarantees and lists what it finds in
+ * `report.violations`. The report also has the bytes of naive broadcast on the same data, and a lower bound.
  *
- * The same options give the same report, except for `durationMs`.
+ * The same options and seed give the same result, except for `report.durationMs`. The run occupies the calling
+ * thread until it ends. For datasets of your own without adversaries or measurements, `reconcile` is faster.
  *
- * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`
- * @example
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
+ * @example Compare the traffic with naive broadcast
  * ```ts
  * import { simulate } from 'concordat/sim';
  *
- * const report = await simulate({ banks: 4, records: 50, adversaries: ['equivocate'], seed: 7 });
+ * const { report } = await simulate({ banks: 4, records: 1000, adversaries: ['equivocate'] });
  * console.log(report.agreement, report.violations.length); // true 0
- * console.log(report.perBank.filter(({ adversary }) => adversary).length); // 1
+ * console.log(report.lowerBoundBytes < report.bytes.total, report.bytes.total < report.naive.bytes); // true true
+ * ```
+ * @category Simulating
+ * @stable
+ */
+export function simulate(options?: SimulateOptions): Promise<SimulationResult<PaymentsSchema>>;
+/**
+ * Simulates one epoch on datasets of your own. Without adversaries, the same seed gives the same rows, breaks and
+ * seal as `reconcile`.
+ *
+ * @example
+ * ```ts
+ * import { Dataset, defineSchema } from 'concordat';
+ * import { simulate } from 'concordat/sim';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts',
+ *   version: 1,
+ *   absence: 'abstain',
+ *   key: ['account'],
+ *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const copy = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
+ * const datasets = { north: copy, south: copy, east: copy, west: copy };
+ *
+ * const { report, rows } = await simulate({ schema, datasets, adversaries: { west: 'falsify' } });
+ * console.log(report.violations.length, rows); // 0 [ { account: 1n, balance: '12.50' } ]
  * ```
  */
-export async function simulate(options: SimulateOptions = {}): Promise<SimulationReport> {
-  expectKnownOptions(options, OPTIONS);
-  const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
-  const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
-  expectTolerance(banks, faults);
-  const named = (options.adversaries ?? []).map(resolveAdversary);
-  const byzantine = integerOption(
-    'actualFaults',
-    options.actualFaults ?? (named.length > 0 ? faults : 0),
-    0,
-    banks - 1,
-  );
-  if (byzantine > 0 && named.length === 0)
-    optionError('actualFaults', 'is above 0, but no adversary is named');
-  const records = integerOption('records', options.records ?? 1000, 1, 10_000_000);
-  const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
-  const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
-  const divergence = share('divergence', options.divergence ?? 0.01);
-  const disputed = share('disputed', options.disputed ?? 0);
-  const noise = share('noise', options.noise ?? 0);
-  const changing = options.change === undefined ? {} : { change: share('change', options.change) };
-  if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
-  if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
-  const preset = choiceOption('network', options.network ?? 'synchronous', NETWORK_PRESETS);
-  const protocol = options.protocol ?? 'concordat';
-  if (protocol !== 'concordat' && protocol !== 'naive')
-    optionError('protocol', 'is neither concordat nor naive');
-  const latency = options.latencyMs;
-  if (latency !== undefined) integerOption('latencyMs', latency, 0, 60_000);
+export function simulate<S extends Schema>(options: SimulateDatasetsOptions<S>): Promise<SimulationResult<S>>;
+export async function simulate(
+  options: object = {},
+): Promise<SimulationResult | SimulationResult<PaymentsSchema>> {
+  refuseInternalOptions(options);
+  const plan =
+    'datasets' in options || 'schema' in options
+      ? await planDatasetsRun(options as DatasetsRunOptions)
+      : await planGeneratedRun(options as GeneratedRunOptions);
+  return simulationResult(runConsortium(plan));
+}
 
-  const random = new Random(seed);
-  const places = random.fork('byzantine').shuffle(Array.from({ length: banks }, (_, i) => i));
-  const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
-  const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
-  const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = generateEpochs({
-    banks,
-    faults,
-    records,
-    divergence,
-    disputed,
-    noise,
-    random,
-    honest,
-    epochs,
-    ...changing,
-  });
-  const network = networkPreset(preset, { banks, ...(latency === undefined ? {} : { latencyMs: latency }) });
-  const epochDatasets = data.map(({ datasets }) => datasets);
-  const setup = await setUpDryRun(options, { schema: data[0]!.schema, faults, seed, epochs: epochDatasets });
-  const run: RunOptions = {
-    ...setup,
-    epochs: epochDatasets.map((datasets) =>
-      datasets.map((dataset, i) => ({ id: bankName(i, banks), dataset })),
-    ),
-    truths: data.map(({ truth }) => truth),
-    adversaries,
-    network,
-    honestKnown: true,
-    parameters: {
-      ...setup.parameters,
-      adversaries: named.map(({ name }) => name).join(',') || 'none',
-      actualFaults: byzantine,
-      records,
-      divergence,
-      ...(options.disputed === undefined ? {} : { disputed }),
-      ...(options.noise === undefined ? {} : { noise }),
-      epochs,
-      ...changing,
-    },
-    compress: booleanOption('compress', options.compress),
+/**
+ * Refuses the options of a run that only the command line and tests may use.
+ * @throws `OPTION_INVALID`
+ */
+export function refuseInternalOptions(options: object): void {
+  if (typeof options !== 'object' || options === null) optionError('options', 'is not an object');
+  for (const name of ['baseline', 'reconcile']) if (name in options) optionError(name, 'is not an option');
+}
+
+/** Returns the result of a run in which the baseline was measured, as an honest bank holds it. */
+export function simulationResult<S extends Schema>(run: Run): SimulationResult<S> {
+  const { manifest } = run.consortium;
+  const ids = manifest.banks.map(({ id }) => id);
+  const result = shownResult(run.last, ids, run.setup.reportOf ?? null, (bank) => !run.adversaries.has(bank));
+  return {
+    ...reconciledTable(run.setup.schema as S, result?.shown ?? { rows: [], breaks: [], explanations: [] }),
+    report: run.report as SimulationReport,
+    manifest: manifestDocument(manifest),
+    seal: result && sealDocument(manifest, result.seal),
+    timeline: run.timeline,
   };
-  if (protocol === 'naive') {
-    if (run.prover) optionError('proofs', 'cannot go with naive broadcast');
-    if (run.oprfLimits)
-      optionError('profile', 'cannot be private in naive broadcast, which sends every record to all');
-    return naiveReport(run);
-  }
-  const finished = runConsortium(run);
-  options.onDetails?.(dryRunDetails(finished, finished.timeline));
-  // The baseline is measured unless a run turns it off, so none of its figures is null.
-  return finished.report as SimulationReport;
-}
-
-function bankName(index: number, banks: number): string {
-  return `bank-${String(index + 1).padStart(String(banks).length, '0')}`;
-}
-
-function share(option: string, value: number): number {
-  if (!(value >= 0 && value <= 1)) optionError(option, `is ${value}, not a share from 0 to 1`);
-  return value;
 }

@@ -67,9 +67,7 @@ export async function createTestConsortium(options: TestConsortiumOptions): Prom
     seed: true,
   });
   const { banks: ids, name = 'test', schema, parameters = {}, seed } = options;
-  const areNames = Array.isArray(ids) && ids.every((id) => typeof id === 'string');
-  if (!areNames || ids.length < 1 || ids.length > MAX_BANKS)
-    optionError('banks', `is not a list of 1 to ${MAX_BANKS} names`);
+  expectBankNames(ids);
   if (seed !== undefined) integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   const faults = options.faults ?? maxFaults(ids.length);
   expectTolerance(ids.length, faults);
@@ -78,4 +76,11 @@ export async function createTestConsortium(options: TestConsortiumOptions): Prom
   const keys = seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined;
   const random = new Random(seed ?? freshBytes());
   return createConsortium({ name, ids, faults, schema, parameters, suite, random, keys });
+}
+
+/** @throws `OPTION_INVALID` unless the option `banks` is a list of distinct names */
+export function expectBankNames(banks: readonly string[]): void {
+  const areNames = Array.isArray(banks) && banks.every((bank) => typeof bank === 'string');
+  if (!areNames || banks.length < 1 || banks.length > MAX_BANKS || new Set(banks).size < banks.length)
+    optionError('banks', `is not a list of 1 to ${MAX_BANKS} distinct names`);
 }

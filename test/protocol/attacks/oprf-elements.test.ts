@@ -17,8 +17,8 @@ import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { signaturesJson } from '../../../src/report/files/tree-file.js';
 import { oprfFacts } from '../../../src/report/text/oprf-words.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
-import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
+import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
@@ -54,7 +54,7 @@ describe('an epoch with OPRF outputs', () => {
   });
 
   it('has the statistics of every bank proven', async () => {
-    const report = await simulate({
+    const report = await simulationReport({
       banks: 4,
       actualFaults: 0,
       records: 12,
@@ -75,8 +75,8 @@ describe('an epoch with OPRF outputs', () => {
       seed: 1,
     } as const;
     const made = [
-      await simulate({ banks: 4, records: 1, profile: 'private' }),
-      (await simulateDatasets(four)).report,
+      await simulationReport({ banks: 4, records: 1, profile: 'private' }),
+      (await datasetsOutcome(four)).report,
       createConsortium({
         name: 'x',
         ids: [...'abcd'],
@@ -86,7 +86,7 @@ describe('an epoch with OPRF outputs', () => {
         random: new Random(1),
         oprf: { budget: 1, allowance: 0 },
       }).manifest,
-      (await simulateDatasets({ ...four, statistics: 'open' })).report,
+      (await datasetsOutcome({ ...four, statistics: 'open' })).report,
     ];
     expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
   });

@@ -4,7 +4,7 @@ import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { defaultProvingTime, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
 import { totalsWithheldByProofs } from '../../../src/report/model/proofs-report.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 import { LEDGER } from '../fixtures/network.js';
 import { otherKey, proving } from '../statistics/proving-fixture.js';
 
@@ -63,13 +63,13 @@ it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
   async (other) => {
     await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot be used with/);
     await expect(
-      simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
+      simulationReport({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
     ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
   },
 );
 
 it('a simulation never takes the stand-in unasked', () =>
-  expect(simulate({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
+  expect(simulationReport({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
 
 it('the default time grows with the proofs that a Byzantine bank can make an honest bank owe', () => {
   expect([1, 1024, 1025, 4096].map((rows) => defaultProvingTime(LEDGER, rows))).toEqual([

@@ -4,7 +4,7 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { SimulationReport } from '../../../src/report/model/report.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 
 const text = readFileSync(new URL('../../../docs/complexity.md', import.meta.url), 'utf8');
 /** Lines that are broken for their length, made one. */
@@ -26,11 +26,11 @@ function rowOf(mode: StatisticsMode, report: SimulationReport): string {
 
 /** Four banks with 200 records, one of which lies; the seed decides who leads first. */
 const withAdversary = (adversary: string, seed: number): Promise<SimulationReport> =>
-  simulate({ banks: 4, records: 200, adversaries: [adversary], seed });
+  simulationReport({ banks: 4, records: 200, adversaries: [adversary], seed });
 
 describe('the figures of docs/complexity.md', () => {
   it.each(STATISTICS_MODES)('are those of a run of four banks, statistics: %s', async (statistics) => {
-    const report = await simulate({ banks: 4, records: 1000, statistics });
+    const report = await simulationReport({ banks: 4, records: 1000, statistics });
     const row = text.split('\n').find((line) => line.startsWith(`| 4 | 1 | ${statistics} |`));
     expect(row).toBe(rowOf(statistics, report));
     expect(prose).toContain(`${report.disclosed.rawRecords} raw records were disclosed`);

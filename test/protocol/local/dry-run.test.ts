@@ -5,7 +5,7 @@ import { createConsortium, freshKeys } from '../../../src/protocol/local/consort
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { loadRememberingBls, reconcile, simulate } from '../../sim/remembered.js';
+import { loadRememberingBls, reconcile, simulationReport } from '../../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -71,7 +71,7 @@ describe('a consortium with all keys in one process', () => {
 describe('simulate', () => {
   it('keeps seed 1 where none is given: it makes data, and nobody relies on its seal', async () => {
     const small = { banks: 4, records: 20 };
-    const [left, said] = [await simulate(small), await simulate({ ...small, seed: 1 })];
+    const [left, said] = [await simulationReport(small), await simulationReport({ ...small, seed: 1 })];
     expect(left.seed).toBe(1);
     expect({ ...left, durationMs: 0 }).toEqual({ ...said, durationMs: 0 });
   });

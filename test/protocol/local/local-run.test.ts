@@ -6,7 +6,7 @@ import { type ReconcileOptions, setUpReconcile } from '../../../src/protocol/loc
 import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { dryRun, runConsortium, simulateDatasets } from '../../sim/remembered.js';
+import { datasetsOutcome, dryRun, runConsortium } from '../../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -38,7 +38,7 @@ function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unkn
 async function runBoth(options: Partial<ReconcileOptions>) {
   const all = { schema, datasets: datasetsOf(4), seed: 1, ...options };
   const local = await dryRun(all);
-  const simulated = await simulateDatasets({ ...all, baseline: false });
+  const simulated = await datasetsOutcome({ ...all, baseline: false });
   expect(comparable(local)).toEqual(comparable(simulated));
   return { local, simulated };
 }
@@ -67,7 +67,7 @@ describe('a local run', () => {
     };
     const options = { schema, datasets: datasetsOf(4), seed: 1 };
     const local = await dryRun({ ...options, reconcile: differentEachTime() });
-    const simulated = await simulateDatasets({ ...options, reconcile: differentEachTime(), baseline: false });
+    const simulated = await datasetsOutcome({ ...options, reconcile: differentEachTime(), baseline: false });
     expect([local.report.agreement, local.seal, local.rows]).toEqual([false, null, []]);
     expect(comparable(local)).toEqual(comparable(simulated));
   });

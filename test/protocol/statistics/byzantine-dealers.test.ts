@@ -3,12 +3,12 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { proofsTable } from '../../../src/report/html/run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
-import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
+import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 import { LEDGER, sampleDataset } from '../fixtures/network.js';
 
 const run = (adversary: string) =>
-  simulate({
+  simulationReport({
     banks: 5,
     records: 10,
     divergence: 0.2,
@@ -43,7 +43,7 @@ it('a false row that too few could tell before agreement leaves no totals', asyn
     f: sampleDataset({ 1: 6 }),
   };
   const adversaries = { b: 'false-row-commitment' };
-  const { report } = await simulateDatasets({
+  const { report } = await datasetsOutcome({
     schema: LEDGER,
     datasets,
     adversaries,
@@ -70,7 +70,7 @@ it('what rests on rows that nobody can check is their number times the bounds', 
       Array.from({ length }, (_, i) => [BigInt(i), -150n, null, 1n]),
     );
   const datasets = { a: dataset(41), b: dataset(1), c: dataset(1), d: dataset(1) };
-  const { report } = await simulateDatasets({
+  const { report } = await datasetsOutcome({
     schema,
     datasets,
     seed: 1,

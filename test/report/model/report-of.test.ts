@@ -3,7 +3,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
-import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
+import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
 
 const schema = parseSchema({
   name: 'accounts',
@@ -128,6 +128,6 @@ describe('a report is refused', () => {
     const refused = { detail: { option: 'reportOf' } };
     await expect(run({ reportOf: 'nobody' })).rejects.toMatchObject(refused);
     const byzantine = { schema, datasets, adversaries: { west: 'silent' }, reportOf: 'west' };
-    await expect(simulateDatasets(byzantine)).rejects.toMatchObject(refused);
+    await expect(datasetsOutcome(byzantine)).rejects.toMatchObject(refused);
   });
 });

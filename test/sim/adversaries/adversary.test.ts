@@ -3,7 +3,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulate } from '../remembered.js';
+import { simulationReport } from '../remembered.js';
 
 const BANKS = 4;
 
@@ -64,7 +64,7 @@ describe('defineAdversary', () => {
       },
       trigger: ({ step }) => step <= 3,
     });
-    const report = await simulate({ banks: 4, records: 50, adversaries: [mute] });
+    const report = await simulationReport({ banks: 4, records: 50, adversaries: [mute] });
     expect([report.agreement, report.violations]).toEqual([true, []]);
     expect(report.perBank.filter(({ adversary }) => adversary === 'mute-at-first')).toHaveLength(1);
     expect(Math.max(...steps)).toBeLessThanOrEqual(3);
@@ -83,7 +83,7 @@ describe('defineAdversary', () => {
           return [send, { ...send, bytes: encode({ ...vote, signature }) }];
         }),
     });
-    const report = await simulate({ banks: 4, records: 50, adversaries: [forger], seed: 1 });
+    const report = await simulationReport({ banks: 4, records: 50, adversaries: [forger], seed: 1 });
     expect(report.violations).toEqual([]);
     const [caught] = report.perBank.filter(({ honest }) => !honest);
     expect(caught).toMatchObject({ state: 'faulty', evidence: [{ verified: true }] });
@@ -91,7 +91,7 @@ describe('defineAdversary', () => {
 
   it('runs beside built-in ones, in turn', async () => {
     const mute = defineAdversary({ name: 'mute', attack: () => [] });
-    const { perBank } = await simulate({ banks: 7, records: 50, adversaries: ['falsify', mute] });
+    const { perBank } = await simulationReport({ banks: 7, records: 50, adversaries: ['falsify', mute] });
     expect(perBank.flatMap(({ adversary }) => adversary ?? [])).toEqual(['falsify', 'mute']);
   });
 });

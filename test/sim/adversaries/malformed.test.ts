@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 
 const flipBit = defineAdversary({
   name: 'flip-bit',
@@ -28,7 +28,7 @@ describe('bytes that are no message, or another than was meant', () => {
   for (const adversary of [flipBit, truncate, noise])
     it(`harm nobody: ${adversary.name}`, async () => {
       for (const seed of [1, 2, 3]) {
-        const report = await simulate({ banks: 4, records: 100, seed, adversaries: [adversary] });
+        const report = await simulationReport({ banks: 4, records: 100, seed, adversaries: [adversary] });
         expect(report.violations).toEqual([]);
         expect(report.agreement).toBe(true);
         for (const bank of report.perBank) expect(bank.evidence).toEqual([]);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 
 /** Commits to other data in the inclusion request by which it comes back into the draft. */
 const recommitting = defineAdversary({
@@ -36,7 +36,7 @@ const twice = defineAdversary({
 describe('a bank that commits twice in an epoch', () => {
   it.each([recommitting, twice])('is accused of just that: $name', async (adversary) => {
     // The first leader is honest: it hears both.
-    const report = await simulate({
+    const report = await simulationReport({
       banks: 4,
       records: 10,
       adversaries: [adversary],

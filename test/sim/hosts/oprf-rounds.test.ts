@@ -16,7 +16,7 @@ import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { type SimulateOptions, simulate } from '../../../src/sim/run/simulate.js';
+import { type GeneratedRunOptions, simulationReport } from '../../../src/sim/run/generated-run.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
@@ -397,7 +397,7 @@ describe('the search for leaks under the private profile', () => {
 
 describe('the OPRF report', () => {
   it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
-    const report = await simulate({
+    const report = await simulationReport({
       banks: 4,
       records: 4,
       divergence: 0,
@@ -424,8 +424,10 @@ describe('the OPRF report', () => {
     { profile: 'private', records: 60, oprfBudget: 1, oprfAllowance: 0 },
     { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
-    await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({
-      code: 'OPTION_INVALID',
-    });
+    await expect(simulationReport({ records: 1, ...(options as GeneratedRunOptions) })).rejects.toMatchObject(
+      {
+        code: 'OPTION_INVALID',
+      },
+    );
   });
 });

@@ -9,7 +9,7 @@ import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 import { sampleReport } from '../../report/html/sample-report.js';
 
 const fallback = 'blst does not load: no binary';
@@ -47,12 +47,12 @@ describe('the reason for the slower backend', () => {
 
   it('is in the report, and in what a terminal shows', async () => {
     const options = { banks: 4, records: 8, protocol: 'naive' } as const;
-    expect((await simulate(options)).cryptography).toEqual({ bls: 'blst' });
+    expect((await simulationReport(options)).cryptography).toEqual({ bls: 'blst' });
     vi.doMock('@chainsafe/blst', () => {
       throw new Error('no binary');
     });
     try {
-      const report = await simulate(options);
+      const report = await simulationReport(options);
       expect(report.cryptography.bls).toBe('noble');
       expect(report.cryptography.fallback).toMatch(/^blst does not load: /);
       // Naive broadcast, which this runs as it is fast, has no certificate.

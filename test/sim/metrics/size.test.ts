@@ -1,13 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import type { SimulationReport } from '../../../src/report/model/report.js';
-import { simulate } from '../remembered.js';
+import { simulationReport } from '../remembered.js';
 import { expectSound } from '../run/sound-report.js';
 
 const ratio = ({ naive, bytes }: SimulationReport): number => naive.bytes / bytes.total;
 
 describe('the size of messages', () => {
   it('ten banks, 10,000 records, 1% divergence, three Byzantine banks: sixty times less than naive broadcast', async () => {
-    const report = await simulate({ banks: 10, records: 10_000, divergence: 0.01, adversaries: ['falsify'] });
+    const report = await simulationReport({
+      banks: 10,
+      records: 10_000,
+      divergence: 0.01,
+      adversaries: ['falsify'],
+    });
     expectSound(report);
     expect(report.perBank.filter(({ state }) => state === 'divergent')).toHaveLength(3);
     expect(ratio(report)).toBeGreaterThanOrEqual(60);
@@ -20,40 +25,42 @@ describe('the size of messages', () => {
 
   it('a certificate is one signature and a bit for each bank', async () => {
     for (const banks of [4, 5, 6, 7, 10, 31]) {
-      const { certificateBytes } = await simulate({ banks, records: 10, statistics: 'none' });
+      const { certificateBytes } = await simulationReport({ banks, records: 10, statistics: 'none' });
       expect(certificateBytes).toBeGreaterThan(96);
       expect(certificateBytes).toBeLessThanOrEqual(96 + Math.ceil(banks / 8) + 64);
     }
   });
 
   it('thirty-one banks agree on a thousand records, ten of them lying', async () => {
-    const report = await simulate({ banks: 31, records: 1000, adversaries: ['falsify'] });
+    const report = await simulationReport({ banks: 31, records: 1000, adversaries: ['falsify'] });
     expectSound(report);
     expect(ratio(report)).toBeGreaterThan(40);
   });
 
   it('what a disputed key costs is what its versions cost each bank: twenty of two thousand are ten times less than naive', async () => {
-    const report = await simulate({ banks: 4, records: 2000, divergence: 0, disputed: 0.01 });
+    const report = await simulationReport({ banks: 4, records: 2000, divergence: 0, disputed: 0.01 });
     expectSound(report);
     expect(report.keys).toMatchObject({ disputed: 20, unresolved: 0 });
     expect(ratio(report)).toBeGreaterThan(10);
   });
 
   it('an epoch that follows another takes 125 kB among ten banks, and less than naive broadcast of 24 records among four', async () => {
-    const second = await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01 });
+    const second = await simulationReport({ banks: 10, records: 1000, epochs: 2, change: 0.01 });
     expect(second.bytes.total).toBeLessThan(125_000);
-    expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
+    expect(
+      ratio(await simulationReport({ banks: 4, records: 24, divergence: 0, epochs: 2 })),
+    ).toBeGreaterThan(1);
   });
 
   it('above 32 banks votes go to the leader, so messages are linear in the banks where nothing is sliced', async () => {
-    const report = await simulate({ banks: 33, records: 20, divergence: 0, statistics: 'none' });
+    const report = await simulationReport({ banks: 33, records: 20, divergence: 0, statistics: 'none' });
     expectSound(report);
     expect(report.messages.total).toBeLessThanOrEqual(12 * 33);
   });
 
   it('where nobody differs the bytes hardly grow with the records', async () => {
     const bytes = async (records: number): Promise<number> =>
-      (await simulate({ banks: 4, records, divergence: 0, statistics: 'none' })).bytes.total;
+      (await simulationReport({ banks: 4, records, divergence: 0, statistics: 'none' })).bytes.total;
     expect(await bytes(4000)).toBeLessThan(1.05 * (await bytes(400)));
   });
 });

@@ -85,21 +85,14 @@ describe('a timeline', () => {
   );
 
   it('of a run has the messages and bytes of its report', async () => {
-    let timeline: Timeline | undefined;
-    const report = await simulate({
-      banks: 4,
-      records: 20,
-      onDetails: (details) => {
-        timeline = details.timeline!;
-      },
-    });
-    expect(total(timeline!)).toEqual([report.messages.total, report.bytes.total]);
-    const steps = new Set(timeline!.flows.map(({ step }) => step));
+    const { report, timeline } = await simulate({ banks: 4, records: 20 });
+    expect(total(timeline)).toEqual([report.messages.total, report.bytes.total]);
+    const steps = new Set(timeline.flows.map(({ step }) => step));
     expect([...steps].sort()).toEqual(Object.keys(report.messages.byStep).sort());
-    expect(timeline!.flows[0]).toMatchObject({ step: 'new-view', sentMs: 0 });
-    for (const { sentMs, arrivedMs } of timeline!.flows) {
+    expect(timeline.flows[0]).toMatchObject({ step: 'new-view', sentMs: 0 });
+    for (const { sentMs, arrivedMs } of timeline.flows) {
       expect(arrivedMs - sentMs).toBeGreaterThan(0);
-      expect(arrivedMs - sentMs).toBeLessThanOrEqual(timeline!.deltaMs);
+      expect(arrivedMs - sentMs).toBeLessThanOrEqual(timeline.deltaMs);
     }
   });
 });

@@ -3,7 +3,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
 import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
-import { simulateDatasets } from '../../../src/sim/run/simulate-datasets.js';
+import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
 
 const schema = parseSchema({
   name: 'accounts',
@@ -28,7 +28,7 @@ describe('a key that two of four banks hold', () => {
   };
 
   it('stays closed under the private profile, and its break says why', async () => {
-    const { report, rows, breaks } = await simulateDatasets({
+    const { report, rows, breaks } = await datasetsOutcome({
       schema,
       datasets,
       seed: 1,
@@ -44,7 +44,7 @@ describe('a key that two of four banks hold', () => {
 
   it('is disclosed under the shared profile, also if one holder is late', async () => {
     const adversaries = { south: 'late-inclusion' };
-    const { report, rows, breaks } = await simulateDatasets({ schema, datasets, seed: 1, adversaries });
+    const { report, rows, breaks } = await datasetsOutcome({ schema, datasets, seed: 1, adversaries });
     expect([report.agreement, report.violations, breaks]).toEqual([true, [], []]);
     expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n, 77n]);
   });
@@ -54,7 +54,7 @@ describe('the default rate limit', () => {
   it('lets two parties with 1,000 rows see all of 50 differences in one epoch', async () => {
     const ids = [...Array(1000).keys()];
     const datasets = { north: datasetOf(ids), south: datasetOf(ids, (id) => (id < 50 ? 6 : 5)) };
-    const { report, breaks } = await simulateDatasets({ schema, datasets, seed: 1 });
+    const { report, breaks } = await datasetsOutcome({ schema, datasets, seed: 1 });
     expect(report.quota).toBe(defaultDisclosureRateLimit(schema));
     expect(report.disclosed.rawRecords).toBe(100);
     expect(breaks.map(({ field }) => field)).toEqual(new Array(50).fill('balance'));

@@ -8,7 +8,7 @@ import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
-import { simulateDatasets } from '../remembered.js';
+import { datasetsOutcome } from '../remembered.js';
 
 /** The usual schema of these copies, but names keep their article, and what most copies give as the last column counts too. */
 const schema = defineSchema({
@@ -136,20 +136,20 @@ describeWithExternalData('real disputed keys: the ten copies with the columns on
   });
 
   it('come out field by field as a majority of the holders has them, counted by hand', async () => {
-    expectAsCounted(await simulateDatasets({ schema, datasets: copies, seed: 1 }), counted);
+    expectAsCounted(await datasetsOutcome({ schema, datasets: copies, seed: 1 }), counted);
   });
 
   it('come out as the other nine have them when one copy is silent', async () => {
     const adversaries = { 'bank-05': 'silent' };
     const nine = copies.filter(({ id }) => id !== 'bank-05');
     expectAsCounted(
-      await simulateDatasets({ schema, datasets: copies, adversaries, seed: 1 }),
+      await datasetsOutcome({ schema, datasets: copies, adversaries, seed: 1 }),
       countedByHand(nine),
     );
   });
 
   it('stay open as a whole, and undisclosed, where the rate limit is zero', async () => {
-    const { report, breaks } = await simulateDatasets({
+    const { report, breaks } = await datasetsOutcome({
       schema,
       datasets: copies,
       disclosureRateLimit: 0,

@@ -6,11 +6,11 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import type { SimulateDatasetsOptions } from '../../../src/sim/run/simulate-datasets.js';
+import type { DatasetsRunOptions } from '../../../src/sim/run/datasets-run.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
-import { simulateDatasets } from '../remembered.js';
+import { datasetsOutcome } from '../remembered.js';
 
 const schema = defineSchema(FAILED_BANKS_SCHEMA);
 const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ id, file, bytes }) => ({
@@ -59,7 +59,7 @@ function cachedDryRun(lies: Readonly<Record<string, string>>, seed = 1) {
 }
 
 async function dryRun(lies: Readonly<Record<string, string>>, seed: number) {
-  const outcome = await simulateDatasets({ schema, datasets: copies, adversaries: lies, seed });
+  const outcome = await datasetsOutcome({ schema, datasets: copies, adversaries: lies, seed });
   const { report, breaks } = outcome;
   expect([report.agreement, report.violations]).toEqual([true, []]);
   for (const { id, state, evidence } of report.perBank) {
@@ -137,11 +137,11 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
   it('are the same result whichever bank is said to be the first', async () => {
     const adversaries = { 'bank-05': 'silent' };
     const same = { schema, adversaries, seed: 1 };
-    const forwards = await simulateDatasets({ ...same, datasets: copies });
+    const forwards = await datasetsOutcome({ ...same, datasets: copies });
     const byName = Object.fromEntries(copies.map(({ id, dataset }) => [id, dataset]));
-    const named = await simulateDatasets({ ...same, datasets: byName });
+    const named = await datasetsOutcome({ ...same, datasets: byName });
     expect(named.report.resultRoot).toBe(forwards.report.resultRoot);
-    const reversed = await simulateDatasets({ ...same, datasets: [...copies].reverse() });
+    const reversed = await datasetsOutcome({ ...same, datasets: [...copies].reverse() });
     const sorted = ({ rows }: ReconcileOutcome) => rows.map(({ values }) => values);
     expect(sorted(reversed)).toEqual(sorted(forwards));
     expect(forwards.report.perBank.find(({ id }) => id === 'bank-05')!.state).toBe('silent');
@@ -154,9 +154,9 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
 });
 
 describe('reconcile', () => {
-  const failure = async (change: Partial<SimulateDatasetsOptions>): Promise<unknown> => {
+  const failure = async (change: Partial<DatasetsRunOptions>): Promise<unknown> => {
     try {
-      await simulateDatasets({ schema, datasets: copies, ...change });
+      await datasetsOutcome({ schema, datasets: copies, ...change });
     } catch (error) {
       if (isConcordatError(error)) return error.detail;
       throw error;

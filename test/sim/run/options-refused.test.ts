@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { reconcile } from '../../../src/reconcile.js';
-import { simulate } from '../../../src/sim/run/simulate.js';
+import { simulationReport } from '../../../src/sim/run/generated-run.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -21,7 +21,7 @@ describe('what is refused before anything runs', () => {
   it.each<[string, () => Promise<unknown>, string]>([
     [
       'a misspelt option',
-      () => simulate({ bank: 4 } as never),
+      () => simulationReport({ bank: 4 } as never),
       'bank is not an option; did you mean "banks"?',
     ],
     [
@@ -41,7 +41,11 @@ describe('what is refused before anything runs', () => {
       () => reconciling({ schema, datasets: four, statistics: 'all' }),
       'statistics is "all", not one of none, aggregate, open',
     ],
-    ['an unknown network', () => simulate({ network: 'slow' as never }), 'network is "slow", not one of'],
+    [
+      'an unknown network',
+      () => simulationReport({ network: 'slow' as never }),
+      'network is "slow", not one of',
+    ],
     [
       'a negative number of faults',
       () => reconciling({ schema, datasets: four, faults: -1 }),

@@ -11,7 +11,7 @@ import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, SimulatedConsortium, simulate, simulateDatasets } from '../remembered.js';
+import { datasetsOutcome, loadRememberingBls, SimulatedConsortium, simulationReport } from '../remembered.js';
 
 const schema = defineSchema({
   name: 'prices',
@@ -45,7 +45,7 @@ const datasets = Object.fromEntries(
 const highestButF: FieldRule = ({ sorted, faults }) => sorted.at(-1 - faults);
 
 const run = (options: Partial<ReconcileOptions> = {}): Promise<ReconcileOutcome> =>
-  simulateDatasets({ schema, datasets, ...options });
+  datasetsOutcome({ schema, datasets, ...options });
 const cellOf = ({ rows }: ReconcileOutcome, id: bigint, field: number) =>
   rows.find(({ values }) => values[0] === id)?.values[field];
 const sound = ({ report }: ReconcileOutcome): void => {
@@ -114,7 +114,10 @@ describe('a function that decides disputed keys', () => {
       disputed: 0.5,
       disclosureRateLimit: 100,
     } as const;
-    const [plain, decided] = [await simulate(options), await simulate({ ...options, decide })];
+    const [plain, decided] = [
+      await simulationReport(options),
+      await simulationReport({ ...options, decide }),
+    ];
     expect([plain.accuracy, plain.violations]).toEqual([1, []]);
     expect([decided.agreement, decided.violations]).toEqual([true, []]);
     expect(decided.accuracy).toBeLessThan(1);

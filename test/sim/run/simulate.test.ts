@@ -8,8 +8,8 @@ import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
-import { loadRememberingBls, SimulatedConsortium, simulate } from '../remembered.js';
+import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
+import { loadRememberingBls, SimulatedConsortium, simulationReport } from '../remembered.js';
 import { expectSound } from './sound-report.js';
 
 const suite = defaultSuite(await loadRememberingBls());
@@ -23,7 +23,7 @@ describe('a run without faults', () => {
   it('agrees in the first view and slot, and every cell is right', async () => {
     for (const banks of [2, 4, 7]) {
       // Two banks cannot outvote a slip of one of them.
-      const report = await simulate({ banks, records: 60, divergence: banks < 4 ? 0 : 0.05 });
+      const report = await simulationReport({ banks, records: 60, divergence: banks < 4 ? 0 : 0.05 });
       expectSound(report);
       expect(report).toMatchObject({ views: 1, slots: 1, accuracy: 1, suspicions: [] });
     }
@@ -31,7 +31,7 @@ describe('a run without faults', () => {
 
   it('decides disputed keys field by field: every cell is right though hardly two banks agree', async () => {
     for (const banks of [4, 7]) {
-      const report = await simulate({
+      const report = await simulationReport({
         disclosureRateLimit: 1000,
         banks,
         records: 60,
@@ -50,7 +50,7 @@ describe('a run without faults', () => {
   });
 
   it('decides numbers of which every bank’s is off a little, within the tolerance of the truth', async () => {
-    const report = await simulate({ ...small, divergence: 0, noise: 1, disclosureRateLimit: 1000 });
+    const report = await simulationReport({ ...small, divergence: 0, noise: 1, disclosureRateLimit: 1000 });
     expectSound(report);
     expect(report.keys).toMatchObject({ unanimous: 0, unresolved: 0 });
     expect(report.keys.disputed).toBeGreaterThan(50);
@@ -58,12 +58,12 @@ describe('a run without faults', () => {
   });
 
   it('opens no more than the rate limit, and leaves the rest unresolved', async () => {
-    const report = await simulate({ ...small, divergence: 0, disputed: 0.5, disclosureRateLimit: 4 });
+    const report = await simulationReport({ ...small, divergence: 0, disputed: 0.5, disclosureRateLimit: 4 });
     expect([report.agreement, report.violations, report.quota]).toEqual([true, [], 4]);
     for (const { disclosed } of report.perBank) expect(disclosed).toBeLessThanOrEqual(4);
     expect(report.keys.unresolved).toBeGreaterThan(15);
     expect(report.keys.unresolved).toBeLessThan(30);
-    const none = await simulate({
+    const none = await simulationReport({
       ...small,
       divergence: 0,
       disputed: 0.5,
@@ -75,13 +75,13 @@ describe('a run without faults', () => {
   });
 
   it('of one bank agrees with itself, without a message', async () => {
-    const report = await simulate({ banks: 1, records: 100, divergence: 0 });
+    const report = await simulationReport({ banks: 1, records: 100, divergence: 0 });
     expectSound(report);
     expect(report).toMatchObject({ rounds: 0, views: 1, accuracy: 1, messages: { total: 0 } });
   });
 
   it('asks nobody for records when nobody differs, and shows none', async () => {
-    const report = await simulate({ ...small, divergence: 0 });
+    const report = await simulationReport({ ...small, divergence: 0 });
     expect(report.keys).toMatchObject({ total: 60, unanimous: 60, settled: 0, disputed: 0, unvouched: 0 });
     expect(report.disclosed).toEqual({ rawRecords: 0, ofRecords: 240 });
     expect(report.lowerBoundBytes).toBe(0);
@@ -89,14 +89,14 @@ describe('a run without faults', () => {
   });
 
   it('takes one record a table, and datasets that differ in every second key', async () => {
-    expectSound(await simulate({ banks: 4, records: 1 }));
-    const wild = await simulate({ ...small, divergence: 0.5 });
+    expectSound(await simulationReport({ banks: 4, records: 1 }));
+    const wild = await simulationReport({ ...small, divergence: 0.5 });
     expect(wild.violations).toEqual([]);
     expect(wild.agreement).toBe(true);
   });
 
   it('adds up: steps to totals, classes to keys, what was sent to what is on the wire', async () => {
-    const report = await simulate({ ...small, divergence: 0.1, statistics: 'none' });
+    const report = await simulationReport({ ...small, divergence: 0.1, statistics: 'none' });
     const sum = (figures: Readonly<Record<string, number>>): number =>
       Object.values(figures).reduce((total, figure) => total + figure, 0);
     const { keys, messages, bytes, perBank } = report;
@@ -111,9 +111,9 @@ describe('a run without faults', () => {
 
   it('opens no statistics, their sums, or each bank’s, by mode', async () => {
     const [none, aggregate, open] = [
-      await simulate({ ...small, statistics: 'none' }),
-      await simulate({ ...small, statistics: 'aggregate' }),
-      await simulate({ ...small, statistics: 'open' }),
+      await simulationReport({ ...small, statistics: 'none' }),
+      await simulationReport({ ...small, statistics: 'aggregate' }),
+      await simulationReport({ ...small, statistics: 'open' }),
     ];
     for (const report of [none, aggregate, open]) expectSound(report);
     expect(none.statistics).toBeNull();
@@ -135,22 +135,22 @@ describe('a run without faults', () => {
         ),
     });
     const options = { banks: 7, records: 120, divergence: 0, adversaries: [inflate] } as const;
-    const report = await simulate({ ...options, statistics: 'open' });
+    const report = await simulationReport({ ...options, statistics: 'open' });
     expect([report.agreement, report.violations]).toEqual([true, []]);
     const byzantine = report.perBank.filter(({ honest }) => !honest).map(({ id }) => id);
     expect(report.statistics!.outliers.map(({ bank }) => bank)).toEqual(byzantine);
-    expect((await simulate(options)).statistics!.outliers).toEqual([]);
+    expect((await simulationReport(options)).statistics!.outliers).toEqual([]);
   });
 });
 
 describe('the seed', () => {
-  const options: SimulateOptions = { ...small, adversaries: ['equivocate'], network: 'lossy' };
+  const options: GeneratedRunOptions = { ...small, adversaries: ['equivocate'], network: 'lossy' };
 
   it('decides every figure of the report', async () => {
     const [one, two, other] = [
-      await simulate({ ...options, seed: 5 }),
-      await simulate({ ...options, seed: 5 }),
-      await simulate({ ...options, seed: 6 }),
+      await simulationReport({ ...options, seed: 5 }),
+      await simulationReport({ ...options, seed: 5 }),
+      await simulationReport({ ...options, seed: 6 }),
     ];
     expect(timeless(one)).toBe(timeless(two));
     expect(timeless(one)).not.toBe(timeless(other));
@@ -185,7 +185,7 @@ describe('the seed', () => {
 
 describe('several epochs', () => {
   it('run one after the other, each on data of its own, under leaders that change', async () => {
-    const report = await simulate({ ...small, epochs: 3 });
+    const report = await simulationReport({ ...small, epochs: 3 });
     expectSound(report);
     expect(report.epochs).toBe(3);
     // Each epoch counts its own delays.
@@ -201,7 +201,7 @@ describe('several epochs', () => {
 
   it('hold every guarantee while the same banks go on lying, through leaders good and bad', async () => {
     const adversaries = ['lying-leader', 'equivocate'];
-    const report = await simulate({ banks: 7, records: 60, epochs: 3, adversaries });
+    const report = await simulationReport({ banks: 7, records: 60, epochs: 3, adversaries });
     expect(report.violations).toEqual([]);
     expect(report.byEpoch.map(({ agreement }) => agreement)).toEqual([true, true, true]);
     expect(report.perBank.every(({ honest, evidence }) => !honest || evidence.length === 0)).toBe(true);
@@ -246,7 +246,7 @@ describe('every network', () => {
         [4, []],
         [7, ['falsify', 'equivocate']],
       ] as const) {
-        const report = await simulate({ banks, records: 60, network, adversaries });
+        const report = await simulationReport({ banks, records: 60, network, adversaries });
         expect(report.violations).toEqual([]);
         expect(report.agreement).toBe(true);
         expect(report.network.name).toBe(network);
@@ -255,22 +255,22 @@ describe('every network', () => {
     });
 
   it('partition: no agreement while no group has a quorum, hence more than one view', async () => {
-    const { views } = await simulate({ ...small, network: 'partition' });
+    const { views } = await simulationReport({ ...small, network: 'partition' });
     expect(views).toBeGreaterThan(1);
   });
 
   it('takes the latency it is told', async () => {
-    const report = await simulate({ ...small, network: 'wan', latencyMs: 7 });
+    const report = await simulationReport({ ...small, network: 'wan', latencyMs: 7 });
     expectSound(report);
     expect(report.network).toMatchObject({ name: 'wan', regionsMs: expect.stringContaining('7') });
-    expectSound(await simulate({ ...small, latencyMs: 0 }));
+    expectSound(await simulationReport({ ...small, latencyMs: 0 }));
   });
 });
 
 describe('naive broadcast', () => {
   it('is reported in the same form, and measured the same beside the protocol', async () => {
-    const naive = await simulate({ ...small, protocol: 'naive' });
-    const beside = await simulate(small);
+    const naive = await simulationReport({ ...small, protocol: 'naive' });
+    const beside = await simulationReport(small);
     expect(naive).toMatchObject({
       protocol: 'naive',
       agreement: true,
@@ -290,7 +290,7 @@ describe('naive broadcast', () => {
 
 describe('more Byzantine banks than are borne', () => {
   it('are allowed, and reported as what they break, not hidden', async () => {
-    const report = await simulate({ ...small, actualFaults: 2, adversaries: ['silent'] });
+    const report = await simulationReport({ ...small, actualFaults: 2, adversaries: ['silent'] });
     expect(report.agreement).toBe(false);
     expect(report.violations.some((violation) => violation.startsWith('termination'))).toBe(true);
   });
@@ -299,7 +299,7 @@ describe('more Byzantine banks than are borne', () => {
 describe('options that make no sense', () => {
   const failure = async (options: unknown): Promise<unknown> => {
     try {
-      await simulate(options as SimulateOptions);
+      await simulationReport(options as GeneratedRunOptions);
     } catch (error) {
       if (isConcordatError(error)) return error.detail;
       throw error;

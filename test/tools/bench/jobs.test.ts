@@ -12,9 +12,19 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import * as seal from '../../../src/protocol/seal/check-seal.js';
 import * as documents from '../../../src/protocol/seal/documents.js';
 import * as suite from '../../../src/protocol/signing/suite.js';
-import * as sim from '../../../src/sim/index.js';
 import * as sources from '../../../src/sources/index.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
+
+const sim = {
+  ...(await import('../../../src/protocol/local/consortium.js')),
+  ...(await import('../../../src/protocol/local/random.js')),
+  ...(await import('../../../src/sim/adversaries/adversary.js')),
+  ...(await import('../../../src/sim/datasets/generate.js')),
+  ...(await import('../../../src/sim/hosts/simulated-consortium.js')),
+  ...(await import('../../../src/sim/network/presets.js')),
+  ...(await import('../../../src/sim/run/datasets-run.js')),
+  ...(await import('../../../src/sim/run/generated-run.js')),
+};
 
 const protocol = { ...bank, ...chain, ...quorum, ...documents, ...seal, ...suite };
 const build = { crypto: { bls }, data, protocol, sim, sources };
@@ -27,9 +37,9 @@ describe('the jobs of the benchmark', () => {
 
   it('counts delays to the seal from the trace as the simulator does, where a build does not report them', async () => {
     const reported = await JOBS.latency(build, calm);
-    const { runEpoch } = sim.Simulation.prototype;
-    vi.spyOn(sim.Simulation.prototype, 'runEpoch').mockImplementation(function (
-      this: sim.Simulation,
+    const { runEpoch } = sim.SimulatedConsortium.prototype;
+    vi.spyOn(sim.SimulatedConsortium.prototype, 'runEpoch').mockImplementation(function (
+      this: InstanceType<typeof sim.SimulatedConsortium>,
       datasets,
     ) {
       return { ...runEpoch.call(this, datasets), sealDelays: undefined as never };

@@ -13,6 +13,18 @@ const PROTOCOL_MODULES = [
   'signing/suite',
 ];
 
+/** The modules of the simulator that the jobs use. Older builds export all this from `concordat/sim`. */
+const SIMULATOR_MODULES = [
+  'protocol/local/consortium',
+  'protocol/local/random',
+  'sim/adversaries/adversary',
+  'sim/datasets/generate',
+  'sim/hosts/simulated-consortium',
+  'sim/network/presets',
+  'sim/run/datasets-run',
+  'sim/run/generated-run',
+];
+
 /** The parts of a build that the jobs use, under their current names and types. Jobs check for features that older builds lack. */
 export interface Build {
   readonly crypto: { readonly bls: typeof import('../../../src/crypto/bls/load.js') };
@@ -23,7 +35,14 @@ export interface Build {
     typeof import('../../../src/protocol/seal/documents.js') &
     typeof import('../../../src/protocol/seal/check-seal.js') &
     typeof import('../../../src/protocol/signing/suite.js');
-  readonly sim: typeof import('../../../src/sim/index.js');
+  readonly sim: typeof import('../../../src/protocol/local/consortium.js') &
+    typeof import('../../../src/protocol/local/random.js') &
+    typeof import('../../../src/sim/adversaries/adversary.js') &
+    typeof import('../../../src/sim/datasets/generate.js') &
+    typeof import('../../../src/sim/hosts/simulated-consortium.js') &
+    typeof import('../../../src/sim/network/presets.js') &
+    typeof import('../../../src/sim/run/datasets-run.js') &
+    typeof import('../../../src/sim/run/generated-run.js');
   readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;
 }
 
@@ -33,12 +52,13 @@ export async function loadBuild(folder: string): Promise<Build> {
   const loadFile = (file: string) => import(pathToFileURL(join(folder, file)).href);
   const load = (name: keyof Build) => loadFile(exports[`./${name}`].default);
   if (!('./data' in exports)) {
+    const simulator = await Promise.all(SIMULATOR_MODULES.map((name) => loadFile(`dist/${name}.js`)));
     const modules = await Promise.all(PROTOCOL_MODULES.map((name) => loadFile(`dist/protocol/${name}.js`)));
     return {
       crypto: { bls: await loadFile('dist/crypto/bls/load.js') },
       data: await loadFile(exports['.'].default),
       protocol: Object.assign({}, ...modules),
-      sim: await load('sim'),
+      sim: Object.assign({}, ...simulator),
       sources: await load('sources'),
     };
   }
@@ -53,15 +73,29 @@ export async function loadBuild(folder: string): Promise<Build> {
   };
 }
 
-/** Adapts `concordat/sim` of older builds, in which `simulateDatasets` is `reconcile` and a simulation's `checker` is `oracle`. */
-function withCurrentNames(sim: Build['sim'] & { readonly reconcile?: never }): Build['sim'] {
-  if (!('reconcile' in sim)) return sim;
-  Object.defineProperty(sim.Simulation.prototype, 'checker', {
-    get() {
-      return this.oracle;
-    },
-  });
-  return { ...sim, simulateDatasets: sim.reconcile! };
+/** The names under which older builds export parts of the simulator. */
+interface OlderNames {
+  readonly Simulation: Build['sim']['SimulatedConsortium'];
+  readonly simulate: Build['sim']['simulationReport'];
+  readonly simulateDatasets: Build['sim']['datasetsOutcome'];
+  /** The oldest builds have this in place of `simulateDatasets`, and call a simulation's `checker` its `oracle`. */
+  readonly reconcile?: Build['sim']['datasetsOutcome'];
+}
+
+/** Adapts `concordat/sim` of older builds. */
+function withCurrentNames(sim: Build['sim'] & OlderNames): Build['sim'] {
+  if (sim.reconcile)
+    Object.defineProperty(sim.Simulation.prototype, 'checker', {
+      get() {
+        return this.oracle;
+      },
+    });
+  return {
+    ...sim,
+    SimulatedConsortium: sim.Simulation,
+    simulationReport: sim.simulate,
+    datasetsOutcome: sim.reconcile ?? sim.simulateDatasets,
+  };
 }
 
 /** A build on disk. */

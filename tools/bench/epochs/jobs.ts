@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Report } from '../../../src/report/model/report.js';
-import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
+import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 import { canChangeDatasets, latency, SHARE } from './latency.js';
@@ -26,9 +26,9 @@ function figuresOf(report: Report, cost: Cost): Figures {
   return { ...cost, epochs, messages: report.messages.total, naiveBytes: report.naive!.bytes };
 }
 
-async function simulate(build: Build, options: SimulateOptions): Promise<Figures> {
+async function simulate(build: Build, options: GeneratedRunOptions): Promise<Figures> {
   const cost = meter();
-  const report = await build.sim.simulate({
+  const report = await build.sim.simulationReport({
     seed: 1,
     divergence: SHARE,
     statistics: 'aggregate',
@@ -68,7 +68,7 @@ async function flights({ data, sim }: Build, { folder }: { readonly folder: stri
     dataset: data.Dataset.fromObjects(schema, rows.values()),
   }));
   const cost = meter();
-  const { report } = await sim.simulateDatasets({ schema, datasets, seed: 1 });
+  const { report } = await sim.datasetsOutcome({ schema, datasets, seed: 1 });
   return figuresOf(report, cost());
 }
 
@@ -87,7 +87,7 @@ async function seal({ sim }: Build, { banks }: { readonly banks: number }): Prom
     random: new sim.Random(1),
   });
   const named = datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset }));
-  const outcome = await sim.simulateDatasets({ schema, datasets: named, seed: 1, statistics: 'none' });
+  const outcome = await sim.datasetsOutcome({ schema, datasets: named, seed: 1, statistics: 'none' });
   return { manifest: outcome.manifest, seal: outcome.seal };
 }
 

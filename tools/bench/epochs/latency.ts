@@ -45,7 +45,7 @@ export async function latency(build: Build, options: LatencyOptions): Promise<La
   const network = sim.networkPreset('synchronous', { banks });
   const agreedAt: number[] = [];
   let chains: MessageChains | undefined;
-  const simulation: InstanceType<typeof sim.Simulation> = new sim.Simulation({
+  const simulation: InstanceType<typeof sim.SimulatedConsortium> = new sim.SimulatedConsortium({
     schema: first.schema,
     banks: first.datasets.map((dataset, bank) => ({ id: `bank-${bank}`, dataset })),
     faults: protocol.maxFaults(banks),

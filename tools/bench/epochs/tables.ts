@@ -1,7 +1,7 @@
 // The rows of the comparison and their goals. The goals were set relative to commit 7a9596e.
 import { join } from 'node:path';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
-import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
+import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
 import { duration, times } from '../table.js';
 import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
 import type { Figures, Run } from './jobs.js';
@@ -72,10 +72,10 @@ type Shape = readonly [banks: number, records: number];
 
 const idOf = (shape: Shape): string => shape.join('x');
 const nameOf = (shape: Shape): string => shape.map((count) => grouped(count)).join(' × ');
-const twoEpochs = (run: Run, [banks, records]: Shape, more: SimulateOptions = {}): Promise<Figures> =>
+const twoEpochs = (run: Run, [banks, records]: Shape, more: GeneratedRunOptions = {}): Promise<Figures> =>
   run('simulate', { banks, records, epochs: 2, ...more });
 
-const bytesRow = (shape: Shape, limit: number, more: SimulateOptions = {}): Row => ({
+const bytesRow = (shape: Shape, limit: number, more: GeneratedRunOptions = {}): Row => ({
   id: idOf(shape),
   what: nameOf(shape),
   format: size,

@@ -83,9 +83,9 @@ async function bank(): Promise<void> {
 if (kind === 'write') await writePayments(file, records, state === 'next');
 else if (kind === 'yardstick') await done('read, one SHA-256 a row', await yardstick(file, records));
 else if (kind === 'simulate') {
-  const { simulate } = await import('../../../src/sim/index.js');
+  const { simulationReport } = await import('../../../src/sim/run/generated-run.js');
   const { isSound } = await import('../../../src/report/text/findings.js');
-  const report = await simulate({
+  const report = await simulationReport({
     banks: 4,
     records,
     seed: 1,

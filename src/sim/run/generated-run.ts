@@ -1,0 +1,181 @@
+// Turns the options of a simulation on generated data into a run.
+import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { MAX_BANKS } from '../../protocol/config/manifest.js';
+import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
+import { Random } from '../../protocol/local/random.js';
+import type { SimulationReport } from '../../report/model/report.js';
+import { resolveAdversary } from '../adversaries/adversaries.js';
+import type { Adversary } from '../adversaries/adversary.js';
+import { generateEpochs } from '../datasets/generate.js';
+import { naiveReport } from './naive-report.js';
+import {
+  booleanOption,
+  NETWORK_OPTIONS,
+  type NetworkOptions,
+  networkOf,
+  type RunOptions,
+  runConsortium,
+} from './run.js';
+
+/** The size of a generated table of payments, and the errors in the banks' copies of it. */
+export interface DataOptions {
+  /** The number of records in the generated table; 1000 by default. */
+  readonly records?: number;
+  /** The share of keys on which one honest bank has an error; 0.01 by default. */
+  readonly divergence?: number;
+  /**
+   * The share of keys on which so many honest banks have different errors that no version settles; 0 by default.
+   * This and `divergence` add up to at most 1.
+   */
+  readonly disputed?: number;
+  /** The share of keys on which every honest bank's amount is off by up to five cents; 0 by default. */
+  readonly noise?: number;
+}
+
+/** The options that only a simulation on generated data has. */
+export interface GeneratedOptions extends DataOptions {
+  /** The number n of banks, from 1 to 256; 7 by default. */
+  readonly banks?: number;
+  /**
+   * The number of banks that are Byzantine: by default f if adversaries are named, and 0 otherwise. Above f no
+   * guarantee holds.
+   */
+  readonly actualFaults?: number;
+  /** Determines the data, the keys, the network and the adversaries' choices; 1 by default. */
+  readonly seed?: number;
+  /** The number of consecutive epochs; 1 by default. */
+  readonly epochs?: number;
+  /**
+   * The share of records that change from one epoch to the next. Banks make new errors in each epoch. By default every epoch has
+   * entirely new records.
+   */
+  readonly change?: number;
+}
+
+/** The options of a run on generated data. There is no `functions`, because the generated schema names none. */
+export interface GeneratedRunOptions
+  extends GeneratedOptions,
+    Omit<DryRunOptions, 'functions'>,
+    NetworkOptions {
+  readonly adversaries?: readonly (string | Adversary)[];
+}
+
+const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true>> = {
+  banks: true,
+  actualFaults: true,
+  records: true,
+  divergence: true,
+  disputed: true,
+  noise: true,
+  adversaries: true,
+  seed: true,
+  epochs: true,
+  change: true,
+  ...NETWORK_OPTIONS,
+  ...DRY_RUN_OPTIONS,
+};
+
+/**
+ * Validates the options, generates the data, and draws the Byzantine banks.
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
+ */
+export async function planGeneratedRun(options: GeneratedRunOptions): Promise<RunOptions> {
+  expectKnownOptions(options, OPTIONS);
+  const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
+  const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
+  expectTolerance(banks, faults);
+  if (!Array.isArray(options.adversaries ?? []))
+    optionError('adversaries', 'is not a list; they are given by bank only together with datasets');
+  const named = (options.adversaries ?? []).map(resolveAdversary);
+  const byzantine = integerOption(
+    'actualFaults',
+    options.actualFaults ?? (named.length > 0 ? faults : 0),
+    0,
+    banks - 1,
+  );
+  if (byzantine > 0 && named.length === 0)
+    optionError('actualFaults', 'is above 0, but no adversary is named');
+  const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
+  const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
+  const { records, divergence, disputed, noise } = checkDataOptions(options, banks);
+  const changing = options.change === undefined ? {} : { change: share('change', options.change) };
+  const network = networkOf(options, banks);
+
+  const random = new Random(seed);
+  const places = random.fork('byzantine').shuffle(Array.from({ length: banks }, (_, i) => i));
+  const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
+  const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
+  const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
+  const data = generateEpochs({
+    banks,
+    faults,
+    records,
+    divergence,
+    disputed,
+    noise,
+    random,
+    honest,
+    epochs,
+    ...changing,
+  });
+  const epochDatasets = data.map(({ datasets }) => datasets);
+  const setup = await setUpDryRun(options, { schema: data[0]!.schema, faults, seed, epochs: epochDatasets });
+  return {
+    ...setup,
+    epochs: epochDatasets.map((datasets) =>
+      datasets.map((dataset, i) => ({ id: bankName(i, banks), dataset })),
+    ),
+    truths: data.map(({ truth }) => truth),
+    adversaries,
+    network,
+    honestKnown: true,
+    parameters: {
+      ...setup.parameters,
+      adversaries: named.map(({ name }) => name).join(',') || 'none',
+      actualFaults: byzantine,
+      records,
+      divergence,
+      ...(options.disputed === undefined ? {} : { disputed }),
+      ...(options.noise === undefined ? {} : { noise }),
+      epochs,
+      ...changing,
+    },
+    compress: booleanOption('compress', options.compress),
+  };
+}
+
+/** Returns only the report of a run on generated data: of the protocol, or of naive broadcast alone. */
+export async function simulationReport({
+  protocol = 'concordat',
+  ...options
+}: GeneratedRunOptions & { readonly protocol?: 'concordat' | 'naive' } = {}): Promise<SimulationReport> {
+  choiceOption('protocol', protocol, ['concordat', 'naive']);
+  const plan = await planGeneratedRun(options);
+  // The baseline is measured unless a run turns it off, so none of its figures is null.
+  return protocol === 'naive' ? naiveReport(plan) : (runConsortium(plan).report as SimulationReport);
+}
+
+/**
+ * Returns the options of a generated table with their defaults.
+ * @throws `OPTION_INVALID`
+ */
+export function checkDataOptions(options: DataOptions, banks: number): Required<DataOptions> {
+  const records = integerOption('records', options.records ?? 1000, 1, 10_000_000);
+  const divergence = share('divergence', options.divergence ?? 0.01);
+  const disputed = share('disputed', options.disputed ?? 0);
+  const noise = share('noise', options.noise ?? 0);
+  if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
+  if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
+  return { records, divergence, disputed, noise };
+}
+
+function bankName(index: number, banks: number): string {
+  return `bank-${String(index + 1).padStart(String(banks).length, '0')}`;
+}
+
+function share(option: string, value: number): number {
+  if (typeof value !== 'number' || !(value >= 0 && value <= 1))
+    optionError(option, `is ${value}, not a share from 0 to 1`);
+  return value;
+}

@@ -1,0 +1,127 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { type BankDataset, bankIndexOf } from '../../protocol/local/options.js';
+import type { Outage } from '../hosts/consortium-options.js';
+import { type DatasetsRunOptions, planDatasetsRun } from './datasets-run.js';
+import { ConsortiumRun, type RunOptions } from './run.js';
+import {
+  refuseInternalOptions,
+  type SimulateDatasetsOptions,
+  type SimulationResult,
+  simulationResult,
+} from './simulate.js';
+
+/**
+ * The options of {@link Simulation.create}.
+ * @category Simulating
+ * @stable
+ */
+export interface SimulationOptions<S extends Schema = Schema> extends SimulateDatasetsOptions<S> {
+  /**
+   * The periods in which an honest bank is down: from the start of epoch `from`, counted from 0, until the start of
+   * epoch `until`, when it restarts and catches up. A bank that is down counts towards f. With outages, the checker
+   * does not require that epochs end in time or that they include every honest bank.
+   */
+  readonly outages?: readonly { readonly bank: string; readonly from: number; readonly until: number }[];
+}
+
+/**
+ * A simulated consortium that you run one epoch at a time, and whose datasets you change in between. Each epoch is
+ * checked and measured as by `simulate`.
+ *
+ * @example
+ * ```ts
+ * import { generateDatasets, Simulation } from 'concordat/sim';
+ *
+ * const { schema, datasets, truth } = generateDatasets({ banks: ['a', 'b', 'c', 'd'], records: 50, divergence: 0.1 });
+ * const simulation = await Simulation.create({ schema, datasets, seed: 1 });
+ * console.log(simulation.runEpoch().breaks.length > 0); // true
+ *
+ * const { breaks, report } = simulation.runEpoch({ a: truth, b: truth, c: truth, d: truth });
+ * console.log(breaks.length, report.epochs); // 0 2
+ * ```
+ * @category Simulating
+ * @stable
+ */
+export class Simulation<S extends Schema = Schema> {
+  readonly #run: ConsortiumRun;
+  readonly #schema: Schema;
+  #banks: readonly BankDataset[];
+
+  private constructor(plan: RunOptions) {
+    this.#run = new ConsortiumRun(plan);
+    this.#schema = plan.schema;
+    this.#banks = plan.epochs[0]!;
+  }
+
+  /**
+   * Creates the keys and the manifest of the banks. Under the `private` profile, set `oprfBudget` to cover the
+   * records that will change between epochs, or an epoch waits for many renewals of the budget.
+   * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
+   */
+  static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
+    refuseInternalOptions(options);
+    const { outages = [], ...rest } = options;
+    const plan = await planDatasetsRun(rest as unknown as DatasetsRunOptions);
+    return new Simulation({ ...plan, outages: checkOutages(outages, plan) });
+  }
+
+  /** The simulated time since the start, in milliseconds. */
+  get now(): number {
+    return this.#run.consortium.now;
+  }
+
+  /** A SHA-256 chain over all events so far, in hexadecimal. Two runs with the same digest behaved identically. */
+  get traceDigest(): string {
+    return this.#run.consortium.traceDigest;
+  }
+
+  /**
+   * Runs the next epoch until all honest banks have sealed it, or until it is clear that they cannot.
+   * @param datasets the new records of some banks, by name. The other banks keep theirs. The first epoch takes none.
+   * @throws `OPTION_INVALID`; `SIMULATION_STUCK` if the previous epoch did not end
+   */
+  runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): SimulationResult<S> {
+    const { last } = this.#run;
+    if (last && !last.complete)
+      throw new ConcordatError(
+        { code: 'SIMULATION_STUCK', epoch: last.epoch },
+        `epoch ${last.epoch} did not end, so no further epoch can start`,
+      );
+    const banks = [...this.#banks];
+    for (const [id, dataset] of Object.entries(datasets)) {
+      if (!last)
+        optionError('datasets', 'cannot be given for the first epoch, which has those of the options');
+      const index = bankIndexOf(banks, id, 'datasets');
+      if (!(dataset instanceof Dataset) || !equalBytes(dataset.schema.digest, this.#schema.digest))
+        optionError('datasets', `has "${id}", which is not a Dataset of the simulation's schema`);
+      banks[index] = { id, dataset };
+    }
+    this.#banks = banks;
+    this.#run.runEpoch(banks);
+    return simulationResult(this.#run.finish());
+  }
+}
+
+function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: RunOptions): Outage[] {
+  if (!Array.isArray(outages as unknown)) optionError('outages', 'is not a list');
+  return outages.map((outage) => {
+    expectKnownOptions(outage, { bank: true, from: true, until: true });
+    const bank = bankIndexOf(plan.epochs[0]!, outage.bank, 'outages');
+    if (plan.adversaries.has(bank))
+      optionError('outages', `names "${outage.bank}", which an adversary controls`);
+    const from = integerOption('from', outage.from, 0, Number.MAX_SAFE_INTEGER);
+    const until = integerOption('until', outage.until, from + 1, Number.MAX_SAFE_INTEGER);
+    if (
+      outages.some(
+        (other) =>
+          other !== outage && other.bank === outage.bank && other.from <= from && from <= other.until,
+      )
+    )
+      optionError('outages', `has two periods of "${outage.bank}" that overlap or touch; join them`);
+    return { bank, from, afterMs: 0, until };
+  });
+}
