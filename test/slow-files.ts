@@ -57,6 +57,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/transport/hostile.test.ts',
   'test/node/transport/pipe/conformance.test.ts',
   'test/node/transport/pipe/nats.test.ts',
+  'test/node/transport/pipe/open-bank.test.ts',
   'test/node/transport/pipe/secure-transport.test.ts',
   'test/node/storage/flood.test.ts',
   'test/node/node.test.ts',
