@@ -1,7 +1,7 @@
 import type { Break } from '../outcome/breaks.js';
 import { compareValues } from '../resolve/claims.js';
 import type { Schema } from '../schema/schema.js';
-import { TRANSFORMATIONS, type Transformation } from './transformations.js';
+import { TRANSFORMATIONS } from './transformations.js';
 
 /** A systematic error that explains many breaks of one bank in one field. It contains no keys or values. */
 export interface BreakPattern {
@@ -34,11 +34,7 @@ const MIN_ROWS = 3;
  * The function reads only the breaks, so it reveals nothing beyond them. A matching pattern does not prove
  * the cause.
  */
-export function breakPatterns(
-  schema: Schema,
-  breaks: readonly Break[],
-  transformations: readonly Transformation[] = TRANSFORMATIONS,
-): BreakPattern[] {
+export function breakPatterns(schema: Schema, breaks: readonly Break[]): BreakPattern[] {
   const positions = new Map<string | null, number>(schema.fields.map(({ name }, f) => [name, f]));
   const counts = schema.fields.map(() => new Map<string, { of: number; readonly rows: number[] }>());
   for (const { field, agreed, sides } of breaks) {
@@ -46,11 +42,11 @@ export function breakPatterns(
     if (f === undefined || agreed === undefined) continue;
     for (const { holds, entry, banks } of sides) {
       if (holds !== 'other' || !entry) continue;
-      const fitting = transformations.findIndex((each) =>
+      const fitting = TRANSFORMATIONS.findIndex((each) =>
         each.explains(agreed, entry.values[f]!, schema.fields[f]!),
       );
       for (const bank of banks) {
-        const count = counts[f]!.get(bank) ?? { of: 0, rows: transformations.map(() => 0) };
+        const count = counts[f]!.get(bank) ?? { of: 0, rows: TRANSFORMATIONS.map(() => 0) };
         counts[f]!.set(bank, count);
         count.of++;
         if (fitting >= 0) count.rows[fitting]!++;
@@ -60,7 +56,7 @@ export function breakPatterns(
   return schema.fields
     .flatMap(({ name: field }, f) =>
       [...counts[f]!].flatMap(([bank, { of, rows }]) =>
-        transformations.map(({ name, words }, t) => ({ bank, field, rule: name, words, rows: rows[t]!, of })),
+        TRANSFORMATIONS.map(({ name, words }, t) => ({ bank, field, rule: name, words, rows: rows[t]!, of })),
       ),
     )
     .filter(({ rows }) => rows >= MIN_ROWS)

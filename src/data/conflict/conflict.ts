@@ -35,7 +35,6 @@ import {
 export {
   type ConflictRow,
   type ConflictTable,
-  type DigestPrefixes,
   KEY_ID_LENGTH,
   VERSION_DIGEST_LENGTH,
 } from './conflict-row.js';

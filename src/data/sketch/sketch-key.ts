@@ -5,7 +5,7 @@ import { littleEndian32, SIPHASH_KEY_LENGTH, sipHashKey, sipHashLanes } from '..
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../conflict/conflict-row.js';
 
 /** The length of a sketch key in bytes. */
-export const SKETCH_KEY_LENGTH = 32;
+const SKETCH_KEY_LENGTH = 32;
 /** The length of an item in bytes. An item is a key id followed by a version digest. */
 export const SKETCH_ITEM_LENGTH = KEY_ID_LENGTH + VERSION_DIGEST_LENGTH;
 /** The length of an item in lanes, which are little-endian 32-bit words. */

@@ -121,11 +121,7 @@ export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest
  * when it was decoded.
  * @throws {@link ReconfigurationError}
  */
-export function checkReconfiguration(
-  inForce: Manifest,
-  reconfiguration: Reconfiguration,
-  suite: Suite,
-): void {
+function checkReconfiguration(inForce: Manifest, reconfiguration: Reconfiguration, suite: Suite): void {
   const { predecessor, epoch, successor, signatures } = reconfiguration;
   if (!equalBytes(predecessor, inForce.consortiumId))
     refuse({ code: 'RECONFIGURATION_OTHER_PREDECESSOR' }, `it succeeds ${toHex(predecessor)}`);
@@ -166,7 +162,7 @@ export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Ar
 }
 
 /**
- * Decodes a reconfiguration and verifies its successor manifest. Use {@link checkReconfiguration} to verify
+ * Decodes a reconfiguration and verifies its successor manifest. `ConfigurationHistory` verifies
  * the change itself.
  * @throws an encoding error, or the errors of `Manifest.assemble`
  */
