@@ -64,6 +64,7 @@ export {
 } from './replication/open-replica.js';
 export type { BankError } from './service/bank-error.js';
 export type { RecordsRequest } from './service/record-reader.js';
+export { saveOprfShare } from './setup/save-oprf-share.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';

@@ -34,7 +34,7 @@ import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-
  * @category Hosting a bank
  * @stable
  */
-export interface BankOptions {
+export interface BankCoreOptions {
   /** The manifest of the consortium, from `loadManifest`. */
   readonly manifest: Manifest;
   /** This bank's index in the manifest: `manifest.indexOf(name)`. */
@@ -137,7 +137,7 @@ export class Bank {
    * Creates a bank, or restores one from its log and chain state. It does nothing until its first input.
    * @throws an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a `recoveryLog` and `incarnation` is missing
    */
-  constructor(private readonly options: BankOptions) {
+  constructor(private readonly options: BankCoreOptions) {
     const { manifest, index, secrets, suite } = options;
     this.#sender = new MessageSender(manifest.size, index, this.#outbox);
     this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);

@@ -27,7 +27,7 @@
 export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
 export type { ReconcileRequest } from '../data/outcome/request.js';
 export { partitionOf } from '../data/schema/partition.js';
-export { Bank, type BankOptions } from './bank.js';
+export { Bank, type BankCoreOptions } from './bank.js';
 export { type ChainState, decodeChain, encodeChain } from './config/chain.js';
 export { type BankEntry, Manifest } from './config/manifest.js';
 export { nextOverrideSet, type OverrideSet, signOverrideSet } from './config/override-set.js';
@@ -47,6 +47,7 @@ export {
   sealDocument,
 } from './seal/documents.js';
 export { type RootSignature, signRoot } from './seal/receipts/cose.js';
+export type { ReceiptDocument } from './seal/receipts/receipt.js';
 export type { Seal } from './seal/seal.js';
 export { sealedTable } from './seal/sealed-outcome.js';
 export { loadSuite } from './signing/load-suite.js';

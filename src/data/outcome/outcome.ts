@@ -154,7 +154,7 @@ export interface Outcome {
  *
  * @param rules the custom rules, which must be deterministic and the same at every bank
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules = {}): Outcome {
   const { schema, table, statistics } = request;

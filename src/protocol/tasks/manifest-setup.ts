@@ -159,10 +159,17 @@ export class ManifestSetup {
 
   /**
    * This bank's secret share of the OPRF key, 32 bytes. It exists after {@link ManifestSetup.sign} under the
-   * `private` profile. Store it as safely as the keys, before you send the signature.
+   * `private` profile. Store it before you send the signature, with `saveOprfShare` of `concordat/node`.
    */
   get oprfShare(): Uint8Array | undefined {
     return this.#oprfShare;
+  }
+
+  /** @internal Returns the share with everything that storing it needs, or null under the `shared` profile. */
+  heldShare() {
+    const { bank, secrets } = this.#options;
+    const terms = (this.#signed ?? tooEarly('saveOprfShare', 'sign')).body.oprf;
+    return terms ? { bank, secrets, terms, share: this.#oprfShare!, after: this.#predecessor?.oprf } : null;
   }
 
   /**

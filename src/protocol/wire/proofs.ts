@@ -44,6 +44,7 @@ export type ProofRequest =
       readonly epoch: number;
       readonly view: number;
       readonly job: string;
+      /** @internal */
       readonly witnesses: readonly ChunkWitness[];
     }
   /** Asks to verify one dealer's claims under the manifest's verification key, as `findFalseClaim` does. */
@@ -52,6 +53,7 @@ export type ProofRequest =
       readonly epoch: number;
       readonly view: number;
       readonly job: string;
+      /** @internal */
       readonly claims: readonly Claim[];
     };
 

@@ -4,7 +4,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Bank, BankOptions } from '../../protocol/bank.js';
+import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { BLS_STATEMENTS } from '../../protocol/evidence/signed-statement.js';
 import type { Random } from '../../protocol/local/random.js';
@@ -154,7 +154,7 @@ export interface CoreContext {
   /**
    * Creates another core with the same keys, optionally restarted from a write-ahead log and a chain state.
    */
-  readonly create: (restart?: Pick<BankOptions, 'log' | 'chain'>) => Bank;
+  readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain'>) => Bank;
   /** The bank's index in the manifest. */
   readonly index: number;
   /** The consortium's manifest. */

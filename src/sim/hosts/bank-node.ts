@@ -1,5 +1,5 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Bank, BankOptions } from '../../protocol/bank.js';
+import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
@@ -17,7 +17,7 @@ import { SimulatedStore } from './simulated-store.js';
 /** The options of a {@link BankNode}. */
 export interface BankNodeOptions {
   /** Creates the bank's core. After a crash it is given the stored state. */
-  readonly create: (restart?: Pick<BankOptions, 'log' | 'chain'>) => Bank;
+  readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain'>) => Bank;
   /** The planned crashes of an honest bank. */
   readonly crashes: readonly CrashPoint[];
   /** Returns whether crashes are currently enabled. By default they always are. */

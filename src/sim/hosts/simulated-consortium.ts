@@ -1,7 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { Bank, type BankOptions } from '../../protocol/bank.js';
+import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
@@ -146,7 +146,7 @@ export class SimulatedConsortium {
     const reporting = withDealingReports(suite, this.checker);
     const counted = this.#work.map((work) => countingSuite(reporting, work));
     const incarnations = this.#random.fork('lives');
-    const create = (index: number, restart?: Pick<BankOptions, 'log' | 'chain'>): Bank =>
+    const create = (index: number, restart?: Pick<BankCoreOptions, 'log' | 'chain'>): Bank =>
       new Bank({
         manifest,
         index,

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import type { BankOptions } from '../../../src/protocol/bank.js';
+import type { BankCoreOptions } from '../../../src/protocol/bank.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
 import { expectTolerance } from '../../../src/protocol/config/quorum.js';
@@ -106,7 +106,7 @@ class Alone {
   readonly bank: Bank;
   readonly effects: Effects[] = [];
 
-  constructor(options: Partial<BankOptions> = {}) {
+  constructor(options: Partial<BankCoreOptions> = {}) {
     const { manifest, secrets, suite } = fixture;
     this.bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite, incarnation: LIFE, ...options });
   }
@@ -438,7 +438,7 @@ describe('a checkpoint', () => {
     first: 2,
     checkpoints,
   });
-  const asking = (options: Partial<BankOptions> = {}): Alone => {
+  const asking = (options: Partial<BankCoreOptions> = {}): Alone => {
     const alone = new Alone(options);
     alone.step({ type: 'catch-up' });
     return alone;

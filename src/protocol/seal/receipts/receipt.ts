@@ -69,7 +69,12 @@ export type ReceiptClaim =
   /** The key has no row and is not undecided. */
   | { readonly state: 'absent' };
 
-/** A receipt as JSON. All bytes are in hexadecimal. */
+/**
+ * A receipt as JSON: a proof of what a sealed result says about one key, for `verifyReceipt`. All bytes are in hexadecimal.
+ *
+ * @category Receipts and evidence
+ * @stable
+ */
 export interface ReceiptDocument {
   /** The kind of document. */
   readonly format: 'concordat-receipt';
