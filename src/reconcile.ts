@@ -1,5 +1,5 @@
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
-import type { CustomRules } from './data/outcome/host-rules.js';
+import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
 import { type ColumnStatistics, statisticsByName } from './data/outcome/named-statistics.js';
 import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
 import type { Dataset } from './data/records/dataset.js';
@@ -13,7 +13,7 @@ import type { ManifestDocument, SealDocument } from './protocol/seal/documents.j
  * @category Reconciling
  * @stable
  */
-export interface ReconcileOptions<S extends Schema = Schema> extends CustomRules<NoInfer<S>> {
+export interface ReconcileOptions<S extends Schema = Schema> {
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
   /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
@@ -36,6 +36,16 @@ export interface ReconcileOptions<S extends Schema = Schema> extends CustomRules
    * the records of all banks, which only a dry run can do.
    */
   readonly reportOf?: string;
+  /**
+   * The {@link FieldRule} for each field whose definition says `resolve: { function: NAME }`, by that name.
+   * @experimental
+   */
+  readonly functions?: NonNullable<CustomRules<NoInfer<S>>['functions']>;
+  /**
+   * A function that is asked about every disputed key before the rules of its fields.
+   * @experimental
+   */
+  readonly decide?: KeyRule<NoInfer<S>>;
   /** Makes the keys and the order of messages repeatable. Anyone who knows the seed can forge the seal. */
   readonly seed?: number;
   /**

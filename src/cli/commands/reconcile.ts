@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
-import type { ReconcileOptions } from '../../protocol/local/options.js';
+import type { LocalRunOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { explainJsonl, reconciledCsv, rejectsCsv } from '../../report/files/result-texts.js';
@@ -226,7 +226,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
 /** Runs the banks locally. The simulator is loaded only for the options that need it. */
 async function runEpoch(
   { adversary = [], baseline = false, compress = false }: ReconcileFlags,
-  options: ReconcileOptions,
+  options: LocalRunOptions,
 ): Promise<ReconcileOutcome> {
   if (adversary.length === 0 && !baseline && !compress) return dryRun(options);
   const { datasetsOutcome } = await import('../../sim/run/datasets-run.js');

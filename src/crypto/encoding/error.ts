@@ -1,15 +1,23 @@
 /**
  * The one error class of the library.
  *
- * Each module declares a discriminated union of its failures, `{ code: 'SOME_FAILURE', ...details }`, and throws
- * a `ConcordatError` with one of them. The code and details are for programs, and the message is for people.
- * Neither ever contains a secret.
+ * `code` names the failure, and `detail` has the code with the facts that explain it. Both are for programs, and
+ * the message is for people. `cause` is the underlying error, if there is one. None of them contains a secret key,
+ * but an error about a row may quote a value of a field that is not marked as sensitive.
  *
  * @example
  * ```ts
- * try { await reconcile(options); }
- * catch (error) { if (error instanceof ConcordatError && error.code === 'TOO_MANY_FAULTS') console.log(error.detail); }
+ * import { ConcordatError, parseSchema } from 'concordat';
+ *
+ * try {
+ *   parseSchema({ name: 'accounts' });
+ * } catch (error) {
+ *   if (!(error instanceof ConcordatError)) throw error;
+ *   console.log(error.code, error.message); // SCHEMA_INVALID schema at version: is missing
+ * }
  * ```
+ * @category Errors
+ * @stable
  */
 export class ConcordatError<D extends { readonly code: string } = { readonly code: string }> extends Error {
   /** A constant name that identifies the class where `instanceof` cannot be used. */
@@ -58,7 +66,22 @@ export function messageOf({ code, ...facts }: { readonly code: string }): string
   }
 }
 
-/** Whether `error` is a {@link ConcordatError}, optionally with this code. */
+/**
+ * Returns whether `error` is a {@link ConcordatError}, and has `code` if one is given.
+ *
+ * @example
+ * ```ts
+ * import { isConcordatError, parseSchema } from 'concordat';
+ *
+ * try {
+ *   parseSchema(42);
+ * } catch (error) {
+ *   console.log(isConcordatError(error, 'SCHEMA_INVALID')); // true
+ * }
+ * ```
+ * @category Errors
+ * @stable
+ */
 export function isConcordatError(error: unknown, code?: string): error is ConcordatError {
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }

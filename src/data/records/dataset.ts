@@ -336,7 +336,7 @@ export class Dataset<S extends Schema = any> {
   toObjects(): Row<S>[] {
     return toRows(
       this.schema,
-      Array.from(this.rows, (row) => this.store.entry(row).values),
+      Array.from(this.rows, (row) => decodeRecord(this.schema, this.store.bytes(row))),
     );
   }
 }

@@ -3,7 +3,6 @@
  * between rows and the positional `Value`s of the core. No conversion rounds, or guesses a unit or a time zone.
  */
 
-import { compareValues } from '../resolve/claims.js';
 import type { Flatten, Instant, Refuse } from './definition.js';
 import type { Field } from './field.js';
 import type { FieldValue, Schema } from './schema-types.js';
@@ -121,13 +120,16 @@ export function toKey(schema: Schema, values: readonly (Value | undefined)[]): R
 
 /** Orders two records by their key fields. */
 export function compareKeys(
-  { keyIndexes }: Schema,
+  schema: Schema,
   a: readonly (Value | undefined)[],
   b: readonly (Value | undefined)[],
 ): number {
-  for (const f of keyIndexes) {
-    const order = compareValues(a[f]!, b[f]!);
-    if (order !== 0) return order;
+  const { keyIndexes } = schema;
+  // Key values are never null and have the type of their field, so `<` orders them.
+  for (let k = 0; k < keyIndexes.length; k++) {
+    const f = keyIndexes[k]!;
+    if (a[f]! < b[f]!) return -1;
+    if (a[f] !== b[f]) return 1;
   }
   return 0;
 }

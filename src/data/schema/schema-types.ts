@@ -69,7 +69,7 @@ export interface SchemaBody {
  * @stable
  */
 export interface Schema<Types extends SchemaTypes = SchemaTypes> extends SchemaBody {
-  /** @internal The index in `fields` of each key field, in the order of `key`. */
+  /** The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
   /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
   readonly digest: Uint8Array;

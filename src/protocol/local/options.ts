@@ -82,8 +82,8 @@ export interface BankDataset {
   readonly dataset: Dataset;
 }
 
-/** The options of `reconcile`. */
-export interface ReconcileOptions extends DryRunOptions {
+/** The options of a dry run on given datasets. `reconcile` accepts some of them, and the command line all. */
+export interface LocalRunOptions extends DryRunOptions {
   /** The schema of all datasets. A dataset whose schema has another digest is refused. */
   readonly schema: Schema;
   /** The records of each bank, by the bank's name or as a list. Their order is the order of the banks in the manifest. */
@@ -100,8 +100,8 @@ export interface ReconcileOptions extends DryRunOptions {
   readonly reportOf?: string;
 }
 
-/** The names of all {@link ReconcileOptions}. */
-export const RECONCILE_OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
+/** The names of all {@link LocalRunOptions}. */
+export const LOCAL_RUN_OPTIONS: Readonly<Record<keyof LocalRunOptions, true>> = {
   schema: true,
   datasets: true,
   seed: true,
@@ -142,7 +142,7 @@ const MAX_PERIODS = 100;
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
  */
 export async function setUpReconcile(
-  options: ReconcileOptions,
+  options: LocalRunOptions,
 ): Promise<DryRunSetup & { readonly banks: readonly BankDataset[] }> {
   const { schema, datasets = {}, seed = null, reportOf = null } = options;
   if (!Array.isArray(datasets) && !isRowObject(datasets))

@@ -1,4 +1,4 @@
-// Builds the report and the outcome of a dry run from what its last epoch recorded. `reconcile` returns them as they are; the
+// Builds the report and the outcome of a dry run from what its last epoch recorded. `dryRun` returns them as they are; the
 // simulator adds its own measurements.
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
@@ -21,7 +21,7 @@ import { nameOutcome, type OutcomeDetails } from './outcome-details.js';
 import type { BankReport, EpochReport, Report, Timeline } from './report.js';
 import { shownResult } from './revealed.js';
 
-/** The result of `reconcile`, as the first bank that follows the protocol holds it. */
+/** The full result of a dry run, as the first bank that follows the protocol holds it. */
 export interface ReconcileOutcome extends OutcomeDetails {
   /** The figures of the run, as `--json` prints them. */
   readonly report: Report;
@@ -139,7 +139,7 @@ function bankReports(
   });
 }
 
-/** Returns everything that a caller of `reconcile` gets: the report, the details, and the documents for verification. */
+/** Returns the full result of a dry run: the report, the details, and the documents for verification. */
 export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeline | null): ReconcileOutcome {
   const { setup, last, adversaries } = run;
   const { manifest, secrets } = run.consortium;

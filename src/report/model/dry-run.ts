@@ -1,14 +1,14 @@
 import { expectKnownOptions } from '../../data/option-error.js';
 import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../protocol/local/local-run.js';
-import { RECONCILE_OPTIONS, type ReconcileOptions, setUpReconcile } from '../../protocol/local/options.js';
+import { LOCAL_RUN_OPTIONS, type LocalRunOptions, setUpReconcile } from '../../protocol/local/options.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 
 /**
  * Runs one epoch among honest banks, as `reconcile` does, and returns the full report that the command line prints.
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
  */
-export async function dryRun(options: ReconcileOptions): Promise<ReconcileOutcome> {
-  expectKnownOptions(options, RECONCILE_OPTIONS);
+export async function dryRun(options: LocalRunOptions): Promise<ReconcileOutcome> {
+  expectKnownOptions(options, LOCAL_RUN_OPTIONS);
   const setup = await setUpReconcile(options);
   const startedAt = wallClock();
   const { consortium, record } = await runLocally(setup, setup.banks, {

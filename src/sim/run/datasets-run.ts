@@ -2,8 +2,8 @@
 import { expectKnownOptions, expectSchema, optionError } from '../../data/option-error.js';
 import {
   bankIndexOf,
-  RECONCILE_OPTIONS,
-  type ReconcileOptions,
+  LOCAL_RUN_OPTIONS,
+  type LocalRunOptions,
   setUpReconcile,
 } from '../../protocol/local/options.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
@@ -19,7 +19,7 @@ import {
 } from './run.js';
 
 /** The options of a run on given datasets. */
-export interface DatasetsRunOptions extends ReconcileOptions, NetworkOptions {
+export interface DatasetsRunOptions extends LocalRunOptions, NetworkOptions {
   /** The adversary that controls each Byzantine bank, by the bank's name: the name of a built-in one, or your own. */
   readonly adversaries?: Readonly<Record<string, string | Adversary>>;
   /** Selects whether naive broadcast and the lower bound are measured; true by default. If false, the report has null for both. */
@@ -32,7 +32,7 @@ export interface DatasetsRunOptions extends ReconcileOptions, NetworkOptions {
  */
 export async function planDatasetsRun(options: DatasetsRunOptions): Promise<RunOptions> {
   expectKnownOptions(options, {
-    ...RECONCILE_OPTIONS,
+    ...LOCAL_RUN_OPTIONS,
     ...NETWORK_OPTIONS,
     adversaries: true,
     baseline: true,

@@ -6,7 +6,7 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { ReconcileOptions } from '../../../src/protocol/local/options.js';
+import type { LocalRunOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
@@ -44,7 +44,7 @@ const datasets = Object.fromEntries(
 /** The largest number but the f largest: no f Byzantine banks can raise it above what an honest bank says. */
 const highestButF: FieldRule = ({ sorted, faults }) => sorted.at(-1 - faults);
 
-const run = (options: Partial<ReconcileOptions> = {}): Promise<ReconcileOutcome> =>
+const run = (options: Partial<LocalRunOptions> = {}): Promise<ReconcileOutcome> =>
   datasetsOutcome({ schema, datasets, ...options });
 const cellOf = ({ rows }: ReconcileOutcome, id: bigint, field: number) =>
   rows.find(({ values }) => values[0] === id)?.values[field];
