@@ -1,30 +1,22 @@
 /**
- * Runs a bank in a Node.js process: the protocol core with a write-ahead log, timers and links to the other
- * banks, and optionally a signer that keeps the keys in a separate process.
+ * Runs a bank in a Node.js process. Start with {@link openBank}, which is `concordat node` as a library call.
  *
- * @packageDocumentation
+ * @categoryDescription Running a bank
+ * Embed a bank in a service: give it records, and iterate over the sealed results.
+ * @categoryDescription Transports
+ * Connect the banks over TLS, or over any message pipe.
+ * @categoryDescription Replication
+ * Run the replicated log or decisions on their own, without epochs.
+ * @categoryDescription Break ledger
+ * Assign, resolve and audit breaks across epochs.
+ * @categoryDescription Signer services
+ * Configure what runs inside `concordat signer`, the process that keeps the keys away from the host.
+ * @module concordat/node
  */
 
-export type { SealedOutput } from '../protocol/wire/effects.js';
 export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
-export type { BankHandle, BankOptions, BankStatus, EpochResult } from './bank/types.js';
-export { StorageFault } from './datasets/page-file.js';
-export {
-  type DatasetStorageError,
-  type ReadDatasetOptions,
-  type ReadDatasetResult,
-  readDataset,
-} from './datasets/read-dataset.js';
-export { type Clock, nodeClock } from './host/clock.js';
-export { nodeKeyDerivation } from './host/key-derivation.js';
-export { Node, type NodeOptions } from './host/node.js';
-export type { NodeError } from './host/node-error.js';
-export { RemoteSignerNode, type RemoteSignerNodeOptions } from './host/remote-signer-node.js';
-export type { Signer, SignerError, SignerListener } from './host/signer.js';
-export type { VoteRequest } from './host/signer-requests.js';
-export type { Transport } from './host/transport.js';
-export { lingerMs, type WaitEnd, type WaitOptions } from './host/wait.js';
+export type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './bank/types.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -33,22 +25,8 @@ export type {
   LedgerOptions,
   LedgerPerson,
   LedgerPromise,
-  LedgerSide,
-  OverrideEvent,
-  SignFunction,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
-export type {
-  NodeOprf,
-  OprfEvaluationResult,
-  OprfEvent,
-  OprfHostError,
-  OprfOptions,
-  OprfStatus,
-  OprfWait,
-} from './oprf/types.js';
-export { Cosigner } from './post-quantum/cosigner.js';
-export { loadPostQuantum } from './post-quantum/schemes.js';
 export type { Ballot, HostedDecision } from './replication/decision-host.js';
 export { localTransport } from './replication/local-transports.js';
 export {
@@ -64,22 +42,10 @@ export {
 } from './replication/open-replica.js';
 export type { BankError } from './service/bank-error.js';
 export type { RecordsRequest } from './service/record-reader.js';
-export { saveOprfShare } from './setup/save-oprf-share.js';
-export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
-export { type LinkEndorsement, verifyLinkEndorsement } from './signer/link-endorsement.js';
-export { LocalSigner } from './signer/local-signer.js';
-export type { SignerNotice, SignerOptions } from './signer/options.js';
 export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
-export { serveSigner } from './signer/serve.js';
-export type { RunningService, ServiceContext, SignerService } from './signer/service.js';
-export { type FileSystem, nodeFileSystem, type OpenFile } from './storage/file-system.js';
-export type { LogError } from './storage/log-error.js';
-export { type DroppedTail, LogFile, type LogIdentity } from './storage/log-file.js';
-export { nodeProcesses, type Processes, type ProcessIdentity } from './storage/processes.js';
-export { BankStore, type LogState, type StoreOptions } from './storage/store.js';
-export { type StoreReport, verifyStore } from './storage/verify-store.js';
+export type { SignerService } from './signer/service.js';
 export { transportConformance } from './transport/conformance/conformance.js';
 export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';
@@ -94,3 +60,4 @@ export type {
   TcpTransport,
   TransportFactory,
 } from './transport/types.js';
+export { saveOprfShare } from './setup/save-oprf-share.js';

@@ -95,19 +95,10 @@ declare function setOrClear(timer: string, after: number | null): void;
 declare function onOutput(event: Output): Promise<void>;
 `;
 
-/** The further declarations that a fragment about `concordat/node` may assume. */
-const GIVEN_ON_NODE = `
-import { Dataset } from 'concordat';
-import { Node, type Transport } from 'concordat/node';
-declare const directory: string;
-declare const transport: Transport;
-declare const dataset: Dataset;
-`;
-
 /** A snippet as a file that stands alone: a fragment, which imports nothing, gets what is {@link GIVEN}. */
 export function asModule({ code }: Snippet): string {
   if (/^import /m.test(code)) return code;
-  return `${GIVEN}${/\bNode\b/.test(code) ? GIVEN_ON_NODE : ''}\n${code}`;
+  return `${GIVEN}\n${code}`;
 }
 
 /** JavaScript of a snippet. */

@@ -438,7 +438,7 @@ export type KeyDerivationRequest = {
 );
 
 /**
- * An asynchronous key derivation for keystores, such as `nodeKeyDerivation` of `concordat/node`, which uses
+ * An asynchronous key derivation for keystores, such as one that uses
  * Node's thread pool. It returns 32 bytes, which are erased after use.
  */
 export type KeyDerivation = (request: KeyDerivationRequest) => Promise<Uint8Array>;

@@ -16,7 +16,7 @@ export const POST_QUANTUM_SIZES = {
   'slh-dsa-128s': { seed: 48, key: 32, signature: 7856 },
 } as const;
 
-/** A post-quantum signature scheme, as returned by `loadPostQuantum` of `concordat/node`. */
+/** A post-quantum signature scheme. */
 export interface PostQuantumScheme {
   /** The name of the scheme. */
   readonly name: PostQuantumName;

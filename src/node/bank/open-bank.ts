@@ -1,7 +1,7 @@
 import type { RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { RunningBank } from './running-bank.js';
-import type { BankHandle, BankOptions } from './types.js';
+import type { BankHandle, OpenBankOptions } from './types.js';
 
 /**
  * Runs a bank inside this process. It is the whole of `concordat node`, and works with banks that run that command:
@@ -32,9 +32,9 @@ import type { BankHandle, BankOptions } from './types.js';
  * @stable
  */
 export async function openBank<S extends Schema = Schema, R extends RowInput<S> = RowInput<S>>(
-  options: BankOptions<S, R>,
+  options: OpenBankOptions<S, R>,
 ): Promise<BankHandle<S>> {
-  const bank = await RunningBank.start(options as BankOptions);
+  const bank = await RunningBank.start(options as OpenBankOptions);
   await bank.opened();
   // The bank checks every result against the schema, which the compiler cannot see.
   return bank as unknown as BankHandle<S>;

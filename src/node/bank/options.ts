@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { usageError } from '../../system/errors.js';
 import { formatJsonPath } from '../../system/json-position.js';
 import { strictSection } from '../service/config.js';
-import type { BankOptions } from './types.js';
+import type { OpenBankOptions } from './types.js';
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
@@ -25,6 +25,7 @@ const optionsSchema = strictSection({
     ),
   ),
   records: v.optional(v.function('must be a function, which is called for each run')),
+  rules: v.optional(strictSection({ functions: v.optional(v.unknown()), decide: v.optional(v.unknown()) })),
   transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
   password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
   logger: withMethods(
@@ -33,13 +34,13 @@ const optionsSchema = strictSection({
   ),
   onError: v.optional(v.function('must be a function')),
   writeAheadLog: v.optional(v.picklist(['new', 'lost'], 'must be new or lost')),
-} satisfies Record<keyof BankOptions, unknown>);
+} satisfies Record<keyof OpenBankOptions, unknown>);
 
 /**
  * Checks the options of `openBank`, for callers that the compiler does not check.
  * @throws `USAGE_INVALID`, listing every mistake
  */
-export function expectOptions(options: BankOptions): void {
+export function expectOptions(options: OpenBankOptions): void {
   const { issues } = v.safeParse(optionsSchema, options);
   if (!issues) return;
   const mistakes = issues.map(

@@ -9,17 +9,13 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
-import { decisionDocument } from '../../replication/decisions/document.js';
 import { asOutput, usageError } from '../../system/errors.js';
+import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { KeystoreTerminal } from '../keys/keystore.js';
 import { readToken } from '../operator/access.js';
-import {
-  castVote,
-  decidedEarlier,
-  type ReplicationAccess,
-  runningReplica,
-} from '../operator/replication-api.js';
+import type { ReplicationAccess } from '../operator/replication-api.js';
 import { type OperatorServer, serveOperator } from '../operator/server.js';
 import { bankError } from '../service/bank-error.js';
 import { formatProblem, parseHostPort, storeFolder } from '../service/config.js';
@@ -33,8 +29,9 @@ import type { NodeSetup } from '../service/types.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { expectOptions } from './options.js';
+import { decisionCalls, logCalls, type ReplicationLookup } from './replication-calls.js';
 import { ResultStore } from './result-store.js';
-import type { BankHandle, BankOptions, BankStatus, EpochResult } from './types.js';
+import type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './types.js';
 
 /** The options that only the command line has. */
 interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until'> {
@@ -54,6 +51,8 @@ export class RunningBank implements BankHandle {
   /** Settles when the bank has stopped, with the result of `NodeService.run`. */
   outcome!: Promise<boolean>;
   closed!: Promise<void>;
+  readonly log: BankHandle['log'];
+  readonly decisions: BankHandle['decisions'];
   readonly #service: NodeService;
   readonly #results: ResultStore;
   readonly #log: NodeLog;
@@ -66,7 +65,7 @@ export class RunningBank implements BankHandle {
 
   private constructor(
     private readonly setup: NodeSetup,
-    private readonly options: BankOptions,
+    private readonly options: OpenBankOptions,
     command: CommandOptions,
   ) {
     this.#log = new NodeLog(options.logger);
@@ -78,6 +77,13 @@ export class RunningBank implements BankHandle {
       onChange: () => this.#events.emit('change'),
     });
     this.#results = new ResultStore(setup, options.schema, () => this.#service.consortium);
+    const lookup: ReplicationLookup = {
+      current: () => this.#replication(),
+      manifest: () => this.#service.monitor.status().manifest,
+      change: () => this.#change(),
+    };
+    this.log = logCalls(lookup);
+    this.decisions = decisionCalls(lookup);
   }
 
   /**
@@ -85,9 +91,9 @@ export class RunningBank implements BankHandle {
    * is left open.
    * @throws `CONFIG_INVALID`, `SCHEMA_MISMATCH`, `USAGE_INVALID`, `INPUT_UNREADABLE`, `LOG_LOCKED`
    */
-  static async start(options: BankOptions, command: CommandOptions = {}): Promise<RunningBank> {
+  static async start(options: OpenBankOptions, command: CommandOptions = {}): Promise<RunningBank> {
     expectOptions(options);
-    const { config, records, schema, transport, password, writeAheadLog: log } = options;
+    const { config, records, schema, rules, transport, password, writeAheadLog: log } = options;
     const { setup, problems } = await inspectNode(
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
       { log, transport, password, records: records && { read: records, schema } },
@@ -98,7 +104,16 @@ export class RunningBank implements BankHandle {
       expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
       if (!setup.config.data && (command.once || command.until !== undefined))
         usageError(`--once and --until request epochs, which need "data" in ${config}`);
-      const bank = new RunningBank(setup, options, command);
+      if (rules && setup.config.keys.signer)
+        usageError(
+          'rules have no effect here, because the signer computes the result: give them to epochService',
+        );
+      if (rules) expectRules(setup.consortium.manifest.schema, rules);
+      const bank = new RunningBank(
+        { ...setup, reconcile: rules && reconcileFunctionOf(rules) },
+        options,
+        command,
+      );
       await bank.#prepare();
       bank.outcome = bank.#run();
       bank.closed = bank.outcome.then(() => {});
@@ -176,39 +191,6 @@ export class RunningBank implements BankHandle {
       linked,
       nextRun: end ? null : nextAt,
       problems: end ? [endReason] : monitor.notReadyReasons,
-    };
-  }
-
-  get log(): BankHandle['log'] {
-    // The replica changes with each manifest, so every call looks it up.
-    const replica = () => runningReplica(this.#replication());
-    return {
-      submit: async (...args) => replica().submit(...args),
-      outcomeOf: (key) => replica().outcomeOf(key),
-      checkpoint: async () => replica().checkpoint(),
-      exportAudit: (from) => replica().exportAudit(from),
-      get state() {
-        return replica().state;
-      },
-    };
-  }
-
-  get decisions(): BankHandle['decisions'] {
-    return {
-      vote: async (ballot) => castVote(this.#replication(), ballot),
-      get: async (id) => {
-        const access = this.#replication();
-        return decidedEarlier(access, id)?.result ?? access.decisions.get(id);
-      },
-      list: async () => {
-        const { earlierDecisions, decisions } = this.#replication();
-        return [...earlierDecisions.map(({ result }) => result), ...(await decisions.list())];
-      },
-      decided: async (id) => {
-        const access = this.#replication();
-        const earlier = decidedEarlier(access, id);
-        return earlier ? decisionDocument(earlier.manifest, earlier.result) : access.decisions.decided(id);
-      },
     };
   }
 
@@ -310,9 +292,11 @@ export class RunningBank implements BankHandle {
     if (end || this.#isClosing) throw bankError({ code: 'BANK_CLOSED' }, 'the bank is closed');
   }
 
-  #replication(): ReplicationAccess {
+  #replication(): ReplicationAccess | RemoteSignerNode {
     this.#expectOpen();
-    const { replication } = this.#service.monitor.status();
+    const replication = this.setup.config.keys.signer
+      ? (this.#service.signer ?? 'unavailable')
+      : this.#service.monitor.status().replication;
     if (!replication) usageError('this bank has no "replication" in its configuration');
     if (replication === 'unavailable')
       throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');

@@ -1,5 +1,6 @@
 /** The public types of `openBank`. */
 
+import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OnlyFields, RowInput, TypesOf } from '../../data/schema/row.js';
@@ -22,7 +23,7 @@ type Records<S extends Schema, R> = ((Iterable<R> | AsyncIterable<R>) & OnlyFiel
  * @category Running a bank
  * @stable
  */
-export interface BankOptions<S extends Schema = Schema, R = RowInput<S>> {
+export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   /**
    * The path of `node.json`, or its contents as an object. `peers` and `data` are read from it again before the
    * manifest changes, so the address of a new bank can be added while the bank runs.
@@ -41,6 +42,12 @@ export interface BankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * Rows are checked like those of `Dataset.fromObjects`. Return a `Dataset` to use that function's options.
    */
   readonly records?: ((request: RecordsRequest) => Records<S, R> | PromiseLike<Records<S, R>>) | undefined;
+  /**
+   * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
+   * run `concordat node`, unless its signer has the rules.
+   * @experimental
+   */
+  readonly rules?: CustomRules<NoInfer<S>> | undefined;
   /** The way to the other banks. It takes the place of `transport`, `listen` and `peers` in the configuration. */
   readonly transport?: TransportFactory | undefined;
   /** The keystore's password. The default is `keys.passwordFile`, or else the variable `CONCORDAT_PASSWORD`. */
@@ -137,6 +144,13 @@ type KeyInput<S extends Schema> = {
     : FieldValue | number;
 };
 
+/** The methods of `T`, each returning a promise. */
+type Asynchronous<T> = {
+  readonly [Name in keyof T]: T[Name] extends (...args: infer Arguments) => infer Result
+    ? (...args: Arguments) => Promise<Awaited<Result>>
+    : never;
+};
+
 /**
  * A running bank, as {@link openBank} returns it. Wherever a method takes a `signal`, aborting it ends only that
  * call, with the signal's reason.
@@ -186,14 +200,18 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
   /** Returns the bank's current state. */
   status(): BankStatus;
   /**
-   * The replicated log, if the configuration has `replication.machine`. Its members throw `BANK_UNAVAILABLE`
+   * The replicated log, if the configuration has `replication.machine` or the signer runs `replicaService`. It has
+   * the methods of {@link ReplicaHandle} and of its `state`, all asynchronous. They reject with `BANK_UNAVAILABLE`
    * while the bank is out of service, and `BANK_CLOSED` once it is closing.
    * @experimental
    */
-  readonly log: Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'state' | 'checkpoint' | 'exportAudit'>;
+  readonly log: Asynchronous<
+    Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
+      Pick<ReplicaHandle['state'], 'get' | 'scan'>
+  >;
   /**
-   * The decisions, if the configuration has `replication`. They include those certified under earlier manifests.
-   * The methods throw like those of `log`.
+   * The decisions, if the configuration has `replication` or the signer runs `decisionService`. Without a signer
+   * they include those certified under earlier manifests. The methods reject like those of `log`.
    * @experimental
    */
   readonly decisions: Omit<DecisionsHandle, 'close'>;

@@ -58,11 +58,6 @@ interface PendingSignature {
 /**
  * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
  *
- * ```ts
- * const node = await Node.open({ directory, manifest, bank: 'bank-a', secrets, transport });
- * const { seal, outcome } = await node.reconcile(dataset);
- * ```
- *
  * The node stops at the first failure of its store. It then sends nothing more, and pending calls reject with
  * that failure.
  */

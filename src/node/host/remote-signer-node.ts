@@ -6,7 +6,6 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
-import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
 import type { Health } from '../../replication/monitor/metrics.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
@@ -15,6 +14,7 @@ import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { ScanOptions } from '../../replication/operations/state-machine.js';
 import type { StateItem } from '../../replication/state/node.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
+import type { HostedDecision } from '../replication/decision-host.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
@@ -220,15 +220,20 @@ export class RemoteSignerNode {
    * with its `id`.
    * @throws `DecisionError`
    */
-  vote(vote: VoteRequest): Promise<DecisionResult> {
+  vote(vote: VoteRequest): Promise<HostedDecision> {
     return this.#decisions({ ...vote, type: 'vote' });
   }
 
   /**
    * Returns a decision's state, or null if the signer has not heard of it.
    */
-  decision(id: string): Promise<DecisionResult | null> {
+  decision(id: string): Promise<HostedDecision | null> {
     return this.#decisions({ type: 'result', id });
+  }
+
+  /** Returns the states of all decisions that the signer knows. */
+  decisions(): Promise<HostedDecision[]> {
+    return this.#decisions({ type: 'list' });
   }
 
   /** Closes the signer and stops the links. */

@@ -124,7 +124,11 @@ export interface VoteRequest {
 }
 
 /** The requests to the decision service. */
-export const decisionRequestCodec = union<{ vote: VoteRequest; result: { readonly id: string } }>({
+export const decisionRequestCodec = union<{
+  vote: VoteRequest;
+  result: { readonly id: string };
+  list: object;
+}>({
   vote: struct<VoteRequest>({
     id: text(128, 'id'),
     subject: text(4096, 'subject'),
@@ -133,4 +137,5 @@ export const decisionRequestCodec = union<{ vote: VoteRequest; result: { readonl
     reason: text(MAX_REASON, 'reason'),
   }),
   result: struct({ id: text(128, 'id') }),
+  list: struct({}),
 });

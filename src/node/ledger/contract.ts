@@ -6,7 +6,11 @@ import type { SealedOutput } from '../../protocol/wire/effects.js';
 /** Signs a message with Ed25519 (RFC 8032) and returns the 64-byte signature. */
 export type SignFunction = (message: Uint8Array) => Uint8Array;
 
-/** The options of `openLedger`. */
+/**
+ * The options of `openLedger`.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerOptions {
   /** The name of the bank in the manifest. */
   readonly bank: string;
@@ -20,7 +24,11 @@ export interface LedgerOptions {
   readonly manifestAt: (epoch: number) => Manifest;
 }
 
-/** A person who may work on a bank's breaks. */
+/**
+ * A person who may work on a bank's breaks.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerPerson {
   /** The person's name, of 1 to 64 characters. */
   readonly name: string;
@@ -30,7 +38,11 @@ export interface LedgerPerson {
   readonly may: readonly ('propose' | 'approve')[];
 }
 
-/** An action of a person on a break. */
+/**
+ * An action of a person on a break.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerAction {
   /** The kind of action. A resolution is proposed by one person and approved by another. */
   readonly type: 'assign' | 'propose' | 'approve' | 'comment' | 'reopen';
@@ -46,7 +58,11 @@ export interface LedgerAction {
   readonly comment?: string;
 }
 
-/** A bank's promise to fix a record, with the verdict that follows from the seals. */
+/**
+ * A bank's promise to fix a record, with the verdict that follows from the seals.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerPromise {
   /** The bank that made the promise. */
   readonly bank: string;
@@ -73,7 +89,11 @@ export interface LedgerSide {
   readonly value: string | null;
 }
 
-/** A break, tracked across epochs. Sensitive values are redacted. */
+/**
+ * A break, tracked across epochs. Sensitive values are redacted.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerBreak {
   /** The id of the break. It is stable across epochs, but differs between ledgers. */
   readonly id: string;
@@ -119,7 +139,11 @@ export interface OverrideEvent {
   readonly isLapse: boolean;
 }
 
-/** The result of verifying a ledger. */
+/**
+ * The result of verifying a ledger.
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerAudit {
   /**
    * Whether the consortium is a dry run. One process then made all keys, so the ledger proves nothing to
@@ -148,12 +172,14 @@ export interface LedgerAudit {
 /**
  * One bank's breaks across epochs, with the signed statements about them. If two programs append at once, one
  * fails.
+ * @category Break ledger
+ * @experimental
  */
 export interface BreakLedger {
   /** The last epoch that was read, or −1 before the first. */
   readonly epoch: number;
   /**
-   * Returns the files of a sealed epoch, by name. A host other than `concordat node` must write them to the
+   * Returns the files of a sealed epoch, by name. A host of the bare core must write them to the
    * epoch's folder before the next `refresh`. They are as confidential as the records.
    */
   filesOf(sealed: SealedOutput): Map<string, string>;

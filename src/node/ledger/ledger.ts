@@ -414,6 +414,8 @@ export class Ledger {
  * Opens a bank's break ledger in the folders that `concordat node` and `concordat breaks` use. The folders
  * need not exist yet. Statements are verified as they are read, seals only by {@link BreakLedger.verify}.
  * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ * @category Break ledger
+ * @experimental
  */
 export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
   const ledger = await new Ledger(options).refresh();

@@ -194,6 +194,7 @@ export async function openConnectedBank(
             ...common,
             ...store,
             ...setup.proving,
+            ...(setup.reconcile && { reconcile: setup.reconcile }),
             suite: setup.suite,
             secrets: identity,
             oprf,
@@ -244,6 +245,7 @@ export async function openConnectedBank(
     return {
       collectors,
       replication,
+      signer: node instanceof Node ? null : node,
       oprf: node.oprf,
       stopForwarding,
       linked,

@@ -154,11 +154,13 @@ function checkRecords(
   consortium: ConsortiumConfiguration | undefined,
   { records, embedded }: InspectOptions,
 ): void {
-  const { data, epochs } = checked.valid;
+  const { data, epochs, keys } = checked.valid;
   if ((data || records) && consortium?.manifest.hasTable === false)
     checked.report(records ? 'records' : 'data', 'has no effect, because the consortium has no table');
   if (records || embedded || !isAbsent(checked, 'data')) return;
-  if (isAbsent(checked, 'replication'))
+  // Without a table, a signer can only be there for the replicated log and the decisions.
+  const isSignerReplicating = keys?.signer && consortium?.manifest.hasTable === false;
+  if (isAbsent(checked, 'replication') && !isSignerReplicating)
     checked.report(
       'data',
       'is missing; a node needs data for epochs (or the option records of openBank), or replication, or both',

@@ -121,6 +121,11 @@ export class NodeService {
     return this.#isResumed;
   }
 
+  /** The connection to the bank's remote signer, or null if there is none now. */
+  get signer(): ConnectedBank['signer'] {
+    return this.#bank?.signer ?? null;
+  }
+
   /** Whether the node has records, and so takes part in epochs. */
   get hasRecords(): boolean {
     return Boolean(this.setup.records ?? this.#config.data);

@@ -26,6 +26,8 @@ export interface NodeSetup {
   readonly proving: Pick<NodeOptions, 'prover'>;
   /** The program's function that returns the bank's records. It takes the place of `config.data`. */
   readonly records?: RecordsFunction | undefined;
+  /** Computes a result under the program's custom rules. */
+  readonly reconcile?: NodeOptions['reconcile'] | undefined;
   /** The state machine of the replicated log, if the node runs one. */
   readonly machine?: StateMachine | undefined;
   /** The caller's transport. It replaces the settings `transport`, `listen` and `peers`. */
@@ -51,6 +53,8 @@ export interface ConnectedBank
   readonly collectors: readonly SealSignatureCollector[];
   /** The replicated log and the decisions, if `node.json` turns them on. */
   readonly replication: (ReplicationAccess & { readonly reconfiguration: LogReconfiguration | null }) | null;
+  /** The connection to the bank's remote signer, if it has one. */
+  readonly signer: RemoteSignerNode | null;
   /** Closes the links under the previous manifest. */
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */

@@ -10,6 +10,8 @@ import type { SignerService } from './service.js';
 /**
  * The options of {@link decisionService}. `rule` and `rounds` apply to new decisions, and must be the same at
  * all banks.
+ * @category Signer services
+ * @experimental
  */
 export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
   /**
@@ -19,7 +21,12 @@ export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | '
   readonly permit: (vote: VoteRequest) => boolean;
 }
 
-/** Returns the signer service `decisions`, which runs a {@link DecisionHost} and casts the permitted votes. */
+/**
+ * Returns the signer service that takes part in decisions, and casts the votes that `permit` allows. The host votes
+ * through {@link BankHandle.decisions}.
+ * @category Signer services
+ * @experimental
+ */
 export function decisionService(options: DecisionServiceOptions): SignerService {
   return {
     name: 'decisions',
@@ -35,6 +42,7 @@ export function decisionService(options: DecisionServiceOptions): SignerService 
       const call = async (bytes: Uint8Array): Promise<unknown> => {
         const request = decode(decisionRequestCodec, bytes);
         if (request.type === 'result') return host.get(request.id);
+        if (request.type === 'list') return host.list();
         if (options.permit(request) !== true)
           throw signerError({ code: 'SIGNER_REFUSED', what: 'vote' }, 'the signer does not permit this vote');
         return host.vote(request).catch((error) => {

@@ -1,10 +1,14 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import type { Prover } from '../../crypto/proofs/chunk.js';
+import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import type { CustomRules } from '../../data/outcome/host-rules.js';
+import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
+import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { Node } from '../host/node.js';
-import type { NodeOptions } from '../host/node-options.js';
 import { signerError } from '../host/signer.js';
 import { epochRequestCodec } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
@@ -15,9 +19,18 @@ import type { SignerService } from './service.js';
 /**
  * The options of {@link epochService}. The signer computes each result itself, and never signs one supplied
  * by the host.
+ * @category Signer services
+ * @experimental
  */
-export interface EpochServiceOptions
-  extends Pick<NodeOptions, 'chain' | 'keepEpochs' | 'prover' | 'reconcile'> {
+export interface EpochServiceOptions {
+  /** The position at which a successor manifest begins, from `ConfigurationHistory`. The default is the genesis. */
+  readonly chain?: ChainState;
+  /** The number of sealed epochs to keep for banks that need to catch up, at least 2. By default all are kept. */
+  readonly keepEpochs?: number;
+  /** The result of `openProver` from `concordat/zk`. It is required if the manifest demands proofs. */
+  readonly prover?: Prover & { readonly key: VerificationKey };
+  /** Custom rules for disputed keys, which must be the same at every bank. */
+  readonly rules?: CustomRules;
   /**
    * The manifests that the host may ask to have signed as successors. There are none by default, because a
    * successor can name any keys.
@@ -40,12 +53,15 @@ const WORK_OUTPUTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the signer service `epochs`, which runs reconciliation: a {@link Node} with its write-ahead log,
- * its lock and its certificates.
+ * Returns the signer service that runs epochs, with the bank's write-ahead log. A signer runs it by default. List
+ * it in the module that `concordat signer run --services` names, to give it options or to add other services.
+ * @category Signer services
+ * @experimental
  */
 export function epochService({
   successors = [],
   firstManifest,
+  rules,
   ...options
 }: EpochServiceOptions = {}): SignerService {
   return {
@@ -60,7 +76,9 @@ export function epochService({
       // The host never supplies this id: a co-signature under another one would pass the seal off as that of
       // another consortium of the same banks.
       const firstId = (firstManifest ?? context.manifest).consortiumId;
+      if (rules) expectRules(context.manifest.schema, rules);
       const node = await Node.open({
+        ...(rules && { reconcile: reconcileFunctionOf(rules) }),
         ...options,
         ...context,
         oprf: context.oprf && {

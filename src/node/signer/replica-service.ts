@@ -9,7 +9,11 @@ import type { OpenReplicaOptions } from '../replication/open-replica.js';
 import { ReplicaHost } from '../replication/replica-host.js';
 import type { ServiceContext, SignerService } from './service.js';
 
-/** The options of {@link replicaService}. The caller is responsible for closing the store. */
+/**
+ * The options of {@link replicaService}. The caller is responsible for closing the store.
+ * @category Signer services
+ * @experimental
+ */
 export interface ReplicaServiceOptions
   extends Pick<
     OpenReplicaOptions,
@@ -36,12 +40,17 @@ export function expectRecordIntact({ lost }: ServiceContext, service: string): v
 }
 
 /**
- * Returns the signer service `replica`, which runs the operations log on any engine. The signer executes
- * operations itself, so it never signs a checkpoint supplied by the host.
- * @param setUp returns the state machine, `permit`, and a store in the context's folder
+ * Returns the signer service that runs the replicated log. The signer executes operations itself, so it never
+ * signs a checkpoint supplied by the host. The host submits through {@link BankHandle.log}.
+ * @param setUp returns the state machine, `permit`, and a store in `directory`, the service's own folder
+ * @category Signer services
+ * @experimental
  */
 export function replicaService(
-  setUp: (context: ServiceContext) => ReplicaServiceOptions | Promise<ReplicaServiceOptions>,
+  setUp: (context: {
+    readonly bank: string;
+    readonly directory: string;
+  }) => ReplicaServiceOptions | Promise<ReplicaServiceOptions>,
 ): SignerService {
   return {
     name: 'replica',

@@ -51,11 +51,15 @@ export interface ServiceContext {
   onFailure(failure: unknown): void;
 }
 
-/** A state machine that runs inside a signer. It must make its log durable before it sends. */
+/**
+ * A state machine that runs inside a signer, where it has the bank's keys.
+ * @category Signer services
+ * @experimental
+ */
 export interface SignerService {
   /** The service's name: up to 32 lower-case letters, the same at all banks. */
   readonly name: string;
-  /** Restores the service from its folder and starts it. */
+  /** @internal Restores the service from its folder and starts it. It must make its log durable before it sends. */
   open(context: ServiceContext): Promise<RunningService>;
 }
 

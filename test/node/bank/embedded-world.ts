@@ -1,6 +1,6 @@
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
-import type { BankHandle, BankOptions, EpochResult } from '../../../src/node/bank/types.js';
+import type { BankHandle, EpochResult, OpenBankOptions } from '../../../src/node/bank/types.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { BANKS, World } from '../service/world.js';
 
@@ -28,7 +28,7 @@ export class EmbeddedWorld extends World {
   }
 
   /** Opens these banks. The first start of each creates its write-ahead log. */
-  async open(names: Iterable<string>, options: Partial<BankOptions> = {}): Promise<void> {
+  async open(names: Iterable<string>, options: Partial<OpenBankOptions> = {}): Promise<void> {
     for (const bank of names) {
       const write = (fields: LogFields, msg: string) => this.lines.push({ bank, msg, ...fields });
       const handle = await openBank({

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
+import type { FieldRule } from '../../../src/data/outcome/host-rules.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -14,15 +15,22 @@ import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import type { RecordsRequest } from '../../../src/node/service/record-reader.js';
+import { loadMachine } from '../../../src/node/service/replication.js';
 import { Session } from '../../../src/node/service/session.js';
+import { decisionService } from '../../../src/node/signer/decision-service.js';
+import { epochService } from '../../../src/node/signer/epoch-service.js';
+import { LocalSigner } from '../../../src/node/signer/local-signer.js';
+import { replicaService } from '../../../src/node/signer/replica-service.js';
+import { serveSigner } from '../../../src/node/signer/serve.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
 import { build, ROOT } from '../../cli/built.js';
 import { COUNTING_MACHINE, hasSqlite } from '../service/ledger-api.js';
-import { BANKS, founded, freeAddresses, KEYS, PASSWORD, suite, until } from '../service/world.js';
+import { BANKS, founded, freeAddresses, KEYS, MANIFEST, PASSWORD, suite, until } from '../service/world.js';
 import { EmbeddedWorld, ROWS, schema } from './embedded-world.js';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -85,7 +93,7 @@ describe('an embedded bank', () => {
       code: 'RESULT_UNAVAILABLE',
     });
     expect(bank.status()).toMatchObject({ bank: 'a', state: 'open', epoch: 1, linked: [...'bcd'] });
-    expect(() => bank.log.outcomeOf('key')).toThrow(/no "replication"/);
+    await expect(bank.log.outcomeOf('key')).rejects.toThrow(/no "replication"/);
     expect(world.errors).toEqual([]);
   });
 
@@ -159,20 +167,67 @@ describe('an embedded bank', () => {
     expect(await world.result('a', 0)).toEqual(first);
   });
 
+  it('decides disputed keys by the program’s rules', async () => {
+    await world.configure();
+    const fields = { k: { type: 'integer' }, v: { type: 'string', resolve: { function: 'last' } } } as const;
+    useSchema(defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields }));
+    const last: FieldRule = ({ claims }) => ({ value: claims.at(-1)!.value });
+    await expect(world.open('a', { rules: { functions: { lats: last } } })).rejects.toThrow(/"lats"/);
+    for (const bank of BANKS)
+      await world.open(bank, { rules: { functions: { last } }, records: () => [{ k: 1, v: bank }] });
+    expect((await world.seal(0))[0]!.rows).toEqual([{ k: 1n, v: 'd' }]);
+  });
+
+  /** Submits an operation and takes a decision through the handles of the open banks. */
+  async function expectReplication(): Promise<void> {
+    const { log, decisions } = world.bank('a');
+    const operations = [{ kind: 'count', payload: utf8('"x"') }];
+    expect(await log.submit(operations, { idempotencyKey: 'first' })).toMatchObject([{ type: 'done' }]);
+    expect([...(await log.get('total'))!]).toEqual([...utf8('1')]);
+    expect(await log.scan('count/')).toMatchObject([{ key: 'count/x' }]);
+    expect((await log.outcomeOf('first')).status).toBe('executed');
+    const ballot = { id: 'q', subject: 'Adopt it', choice: 'approve' } as const;
+    const decided = decisions.decided('q');
+    await Promise.all(BANKS.map((bank) => world.bank(bank).decisions.vote(ballot)));
+    expect(await decided).toMatchObject({ outcome: 'approved' });
+    expect(await decisions.list()).toEqual([await decisions.get('q')]);
+    await world.closeAll();
+    await expect(log.submit(operations)).rejects.toMatchObject({ code: 'BANK_CLOSED' });
+  }
+
   it.runIf(hasSqlite)('submits operations to the replicated log, and takes decisions', async () => {
     await world.configure({ replication: { machine: '../machine.mjs' } });
     world.write('machine.mjs', COUNTING_MACHINE);
     await world.open(BANKS);
-    const { log } = world.bank('a');
-    const operations = [{ kind: 'count', payload: utf8('"x"') }];
-    expect(await log.submit(operations, { idempotencyKey: 'first' })).toMatchObject([{ type: 'done' }]);
-    expect([...log.state.get('total')!]).toEqual([...utf8('1')]);
-    expect(log.outcomeOf('first').status).toBe('executed');
-    const ballot = { id: 'q', subject: 'Adopt it', choice: 'approve' } as const;
-    await Promise.all(BANKS.map((bank) => world.bank(bank).decisions.vote(ballot)));
-    expect(await world.bank('b').decisions.decided('q')).toMatchObject({ outcome: 'approved' });
-    await world.closeAll();
-    await expect(log.submit(operations)).rejects.toMatchObject({ code: 'BANK_CLOSED' });
+    await expectReplication();
+  });
+
+  it('does the same, and seals epochs, with its keys in a signer', async ({ onTestFinished }) => {
+    await world.configure({ keys: { signer: 'state/socket' } });
+    const machine = await loadMachine(world.write('machine.mjs', COUNTING_MACHINE));
+    for (const [i, bank] of BANKS.entries()) {
+      const signer = await LocalSigner.open({
+        manifest: MANIFEST,
+        bank,
+        suite,
+        secrets: KEYS[i]!.secrets,
+        directory: world.at(`${bank}/signer`),
+        record: 'new',
+        anchor: null,
+        services: [
+          epochService(),
+          decisionService({ permit: ({ attempt }) => attempt === 1 }),
+          replicaService(() => ({ machine, store: new MemoryStore(), permit: () => true })),
+        ],
+      });
+      const stop = await serveSigner(signer, world.at(`${bank}/state/socket`), () => {});
+      onTestFinished(() => stop().finally(() => signer.close()));
+    }
+    await expect(world.open('a', { rules: {} })).rejects.toThrow(/give them to epochService/);
+    // The signers wait for each other, so this would never end if a bank waited for its signer while opening.
+    await world.open(BANKS, { writeAheadLog: undefined });
+    expect((await world.seal(0))[0]!.rows).toEqual(ROWS);
+    await expectReplication();
   });
 });
 

@@ -1,5 +1,4 @@
 import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
-import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -322,12 +321,14 @@ describe('entering an epoch under the private profile', () => {
   function approach() {
     const at = { now: 0, due: 1, granted: 5000, countsLost: false };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
+    const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
     const session = new Session(
       { manifest, chain: genesisChain(manifest), earlierEpochs: [] },
       {
         config: {
           bank: 'a',
           keys: {},
+          data,
           directory: world.path,
           results: world.path,
           epochs: { follow: [] },
@@ -336,12 +337,12 @@ describe('entering an epoch under the private profile', () => {
         monitor: { phase() {}, output() {}, notice() {} },
         results: { progress: { served: 0 } },
         schedule: { due: () => at.due },
-        records: { read: () => [{ k: 1, v: 'x' }] },
         isRequested: () => false,
         wake() {},
       } as unknown as SessionDependencies,
       suite,
     );
+    const reads = vi.spyOn(session.reader, 'read').mock.results;
     const evaluate = vi.fn(async () => ({ end: 'done' }));
     const status = async () => ({
       ...at,
@@ -362,7 +363,7 @@ describe('entering an epoch under the private profile', () => {
       }
       for (let turn = 0; turn < 3; turn++) {
         await session.tick(connected as unknown as ConnectedBank, true);
-        await setImmediate();
+        await reads.at(-1)?.value;
       }
       return session.barrier.status.stage;
     };

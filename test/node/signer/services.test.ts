@@ -18,7 +18,7 @@ describe('behind a signer', () => {
         const services = [
           replicaService((context) => ({
             engine: name,
-            store: stores[context.index]!,
+            store: stores[fixture.manifest.indexOf(context.bank)]!,
             machine: PAYMENT_MACHINE,
             permit: ({ kind }) => kind === 'tally',
           })),

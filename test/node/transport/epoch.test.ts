@@ -2,8 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { LocalSigner, Node, RemoteSignerNode, tlsTransport } from '../../../src/node/index.js';
+import { Node } from '../../../src/node/host/node.js';
+import { RemoteSignerNode } from '../../../src/node/host/remote-signer-node.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
+import { LocalSigner } from '../../../src/node/signer/local-signer.js';
+import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 it.each([
