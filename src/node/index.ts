@@ -42,6 +42,7 @@ export {
 } from './replication/open-replica.js';
 export type { BankError } from './service/bank-error.js';
 export type { RecordsRequest } from './service/record-reader.js';
+export { saveOprfShare } from './setup/save-oprf-share.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
 export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
@@ -60,4 +61,3 @@ export type {
   TcpTransport,
   TransportFactory,
 } from './transport/types.js';
-export { saveOprfShare } from './setup/save-oprf-share.js';

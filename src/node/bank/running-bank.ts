@@ -266,8 +266,9 @@ export class RunningBank implements BankHandle {
     }
   }
 
-  /** Waits for the next event of the service. Rejects with the signal's reason. */
+  /** Waits for the next event of the service, unless it has ended. Rejects with the signal's reason. */
   async #change(signal?: AbortSignal): Promise<void> {
+    if (this.#end) return;
     await once(this.#events, 'change', signal && { signal }).catch(() => signal!.throwIfAborted());
   }
 

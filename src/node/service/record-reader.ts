@@ -59,7 +59,7 @@ const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Da
 export class RecordReader {
   #controller: AbortController | null = null;
   /** The end of the last read of `data.source`. Such reads cannot be aborted, and share one cache. */
-  #exportRead: Promise<unknown> = Promise.resolve();
+  #exportRead: Promise<void> = Promise.resolve();
 
   constructor(
     private readonly manifest: Manifest,
@@ -117,7 +117,8 @@ export class RecordReader {
     const reading = this.#exportRead.then(() =>
       signal.aborted ? null : readRecords(options, this.manifest, epoch),
     );
-    this.#exportRead = reading.catch(() => {});
+    // The promise that is kept must not hold the dataset.
+    this.#exportRead = Promise.allSettled([reading]).then(() => {});
     return reading;
   }
 

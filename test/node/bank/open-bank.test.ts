@@ -171,7 +171,7 @@ describe('an embedded bank', () => {
     await world.configure();
     const fields = { k: { type: 'integer' }, v: { type: 'string', resolve: { function: 'last' } } } as const;
     useSchema(defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields }));
-    const last: FieldRule = ({ claims }) => ({ value: claims.at(-1)!.value });
+    const last: FieldRule = ({ claims }) => claims.at(-1)!.value;
     await expect(world.open('a', { rules: { functions: { lats: last } } })).rejects.toThrow(/"lats"/);
     for (const bank of BANKS)
       await world.open(bank, { rules: { functions: { last } }, records: () => [{ k: 1, v: bank }] });
@@ -202,7 +202,7 @@ describe('an embedded bank', () => {
     await expectReplication();
   });
 
-  it('does the same, and seals epochs, with its keys in a signer', async ({ onTestFinished }) => {
+  it('does the same, and seals epochs, with its keys in a signer', async () => {
     await world.configure({ keys: { signer: 'state/socket' } });
     const machine = await loadMachine(world.write('machine.mjs', COUNTING_MACHINE));
     for (const [i, bank] of BANKS.entries()) {
@@ -221,7 +221,7 @@ describe('an embedded bank', () => {
         ],
       });
       const stop = await serveSigner(signer, world.at(`${bank}/state/socket`), () => {});
-      onTestFinished(() => stop().finally(() => signer.close()));
+      world.onClose(() => stop().finally(() => signer.close()));
     }
     await expect(world.open('a', { rules: {} })).rejects.toThrow(/give them to epochService/);
     // The signers wait for each other, so this would never end if a bank waited for its signer while opening.
