@@ -4,6 +4,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix, resolve } from 'node:path';
 import { DefaultTheme, JSX, Renderer } from 'typedoc';
+import { targetOf } from './modules.mjs';
 import { ReferenceContext } from './reference-context.mjs';
 
 const ROOT = resolve(import.meta.dirname, '../..');
@@ -38,6 +39,8 @@ export function load(app) {
       }
       for (const { name, document } of order)
         if (!document) logger.warn(`${name}.md is not among the projectDocuments of typedoc.json`);
+      // The project's own page lists only the entry points, because the documents have their contents.
+      project.groups = project.groups.filter(({ children }) => !children[0].isDocument());
       cpSync(join(ROOT, 'dist', PLAYGROUND), join(outputDirectory, PLAYGROUND));
       cpSync(
         createRequire(import.meta.url).resolve('@mermaid-js/tiny/dist/mermaid.tiny.js'),
@@ -52,6 +55,10 @@ export function load(app) {
     class extends DefaultTheme {
       ContextClass = ReferenceContext;
 
+      getReflectionIcon(reflection) {
+        return targetOf(reflection).kind;
+      }
+
       buildNavigation(project) {
         const link = ({ title, document }) =>
           document ? [{ text: title, path: this.router.getFullUrl(document), kind: document.kind }] : [];
@@ -60,7 +67,8 @@ export function load(app) {
           { text: 'Playground', path: PLAYGROUND, kind: order[0].document.kind },
           ...sections.map(({ text, entries }) => ({ text, children: entries.flatMap(link) })),
           {
-            text: 'Reference',
+            text: 'API reference',
+            path: 'modules.html',
             children: super.buildNavigation(project).filter(({ path }) => !path?.startsWith('documents/')),
           },
         ];
