@@ -74,6 +74,8 @@ export const isForNode = (code: string): boolean =>
 /** The globals that programs of the documentation use, for a project without anybody's: every platform has them. */
 export const GLOBALS = `
 declare const console: { log(...what: unknown[]): void };
+interface AbortSignal { readonly aborted: boolean }
+declare const AbortSignal: { timeout(ms: number): AbortSignal };
 declare const crypto: { getRandomValues<T extends Uint8Array>(into: T): T };
 `;
 

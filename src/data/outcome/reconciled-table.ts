@@ -110,7 +110,10 @@ export interface ReconciledTable<S extends Schema = Schema> {
 
 type Values = readonly (Value | undefined)[];
 
-/** Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not contain. */
+/**
+ * Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not contain.
+ * @internal
+ */
 export function reconciledTable<S extends Schema>(
   schema: S,
   outcome: Pick<Outcome, 'rows' | 'breaks' | 'explanations'>,
