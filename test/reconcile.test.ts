@@ -153,6 +153,7 @@ describe('a run of reconcile', () => {
     [{ schema: definition }, 'schema is not a schema'],
     [{ schema: defineSchema({ ...definition, version: 2 }) }, 'under another schema: accounts version 1'],
     [{ datasets: new Map(Object.entries(datasets)) }, 'datasets is neither'],
+    [{ datasets: Object.values(datasets) }, 'each item must be { id, dataset }'],
     [{ signal: new AbortController() }, 'signal is not an AbortSignal'],
     [{ onprogress: () => {} }, 'did you mean "onProgress"?'],
     [{ decide: {} }, 'decide is not a function'],

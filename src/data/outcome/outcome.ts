@@ -25,7 +25,7 @@ import type { CustomRules } from './host-rules.js';
 import { banksWithVersion, knownRecord, type ReconcileRequest } from './request.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
-export type { Break, BreakSide, ToleratedDifference } from './breaks.js';
+export type { Break, ToleratedDifference } from './breaks.js';
 
 /** The number of keys in each class, over the union of all inputs. */
 export interface Totals {

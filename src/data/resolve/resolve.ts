@@ -11,7 +11,7 @@ import { latest } from './latest.js';
 import { majority } from './majority.js';
 import { median, trimmedMean } from './order-statistics.js';
 
-export type { ClaimError, FieldClaim, Resolution, ResolveContext, Resolver } from './claims.js';
+export type { FieldClaim, Resolution, ResolveContext, Resolver } from './claims.js';
 export { authority, latest, majority, median, trimmedMean };
 
 /** The information, besides the claims, that is needed to resolve the fields of one record. */

@@ -150,6 +150,11 @@ export async function setUpReconcile(
   const banks: readonly BankDataset[] = Array.isArray(datasets)
     ? [...datasets]
     : Object.entries(datasets as Record<string, Dataset>).map(([id, dataset]) => ({ id, dataset }));
+  if (!banks.every((bank) => typeof bank?.id === 'string'))
+    optionError(
+      'datasets',
+      'is a list, so each item must be { id, dataset } with the name of a bank as its id',
+    );
   const faults = options.faults ?? maxFaults(banks.length);
   expectTolerance(banks.length, faults);
   if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))

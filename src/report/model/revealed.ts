@@ -12,7 +12,7 @@ import type { Seal } from '../../protocol/seal/seal.js';
  * @returns null if a custom reconcile function computed the whole result, or the bank's `ReconcileRequest`
  * was not recorded
  */
-export function explainWithAllRecords(
+function explainWithAllRecords(
   record: Pick<EpochRecord, 'datasets' | 'requests'>,
   bank: number,
   outcome: Outcome,
