@@ -27,7 +27,23 @@ import type { Ristretto } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { blind, combine } from '../../src/crypto/oprf/threshold.js';
 import { finalize, oprfElementOf, oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
-import * as proofs from '../../src/crypto/proofs/index.js';
+import { admits, publicSignals, satisfies } from '../../src/crypto/proofs/chunk.js';
+import {
+  developmentKey,
+  isDevelopmentKey,
+  simulateProofs,
+  trapdoorProof,
+} from '../../src/crypto/proofs/development-key.js';
+import { VerificationKey } from '../../src/crypto/proofs/groth16.js';
+import { chunkCount } from '../../src/crypto/proofs/limits.js';
+import { poseidon } from '../../src/crypto/proofs/poseidon.js';
+import {
+  claimsOf,
+  linksTo,
+  prepareStatistics,
+  rowCommitment,
+  statisticsProofCodec,
+} from '../../src/crypto/proofs/statistics-proof.js';
 import * as pedersen from '../../src/crypto/sharing/pedersen.js';
 import * as shamir from '../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../src/crypto/sharing/verifiable-sharing.js';
@@ -73,9 +89,9 @@ const proof = ell2.prove(secret, bytes(3));
 const { u8, list } = encoding;
 const subject = { binding: secret, columns: [{ mandatory: true, min: 0n, max: 9n }] };
 const numbers = { salt: secret, values: [1n] };
-const { committed, witnesses } = proofs.prepareStatistics(subject, [numbers], 1n, secret);
+const { committed, witnesses } = prepareStatistics(subject, [numbers], 1n, secret);
 /** Its points are none, which spares the pairings. */
-const claim = { signals: proofs.publicSignals(witnesses[0]!), proof: new Uint8Array(128) };
+const claim = { signals: publicSignals(witnesses[0]!), proof: new Uint8Array(128) };
 
 const ristretto = Object.create(await loadRistretto('noble')) as Ristretto;
 const batch = { inputs: secret, seed: secret };
@@ -249,24 +265,43 @@ const ROWS: Readonly<Record<string, Row>> = {
     proof: tree.consistency(2),
   }),
 
-  ...methods('proofs', proofs, {
-    admits: [subject.columns[0], 1n],
-    chunkCount: [1, 1],
-    claimsOf: [subject, { ...committed, proofs: [claim.proof] }],
-    developmentKey: [],
-    isDevelopmentKey: [bytes(9)],
-    linksTo: [subject, committed, committed.commitments[0], [0n, 0n, 0n]],
-    poseidon: [1n, 2n],
-    prepareStatistics: [subject, [numbers], 1n, secret],
-    publicSignals: witnesses,
-    rowCommitment: [numbers],
-    satisfies: witnesses,
-    simulateProofs: [witnesses],
-    statisticsProofCodec: [1, 1],
-    trapdoorProof: [claim.signals],
-  }),
-  'proofs.VerificationKey.decode': row(proofs.VerificationKey.decode, proofs.developmentKey().bytes),
-  ...methods('proofs.VerificationKey', proofs.developmentKey(), {
+  ...methods(
+    'proofs',
+    {
+      admits,
+      chunkCount,
+      claimsOf,
+      developmentKey,
+      isDevelopmentKey,
+      linksTo,
+      poseidon,
+      prepareStatistics,
+      publicSignals,
+      rowCommitment,
+      satisfies,
+      simulateProofs,
+      statisticsProofCodec,
+      trapdoorProof,
+    },
+    {
+      admits: [subject.columns[0], 1n],
+      chunkCount: [1, 1],
+      claimsOf: [subject, { ...committed, proofs: [claim.proof] }],
+      developmentKey: [],
+      isDevelopmentKey: [bytes(9)],
+      linksTo: [subject, committed, committed.commitments[0], [0n, 0n, 0n]],
+      poseidon: [1n, 2n],
+      prepareStatistics: [subject, [numbers], 1n, secret],
+      publicSignals: witnesses,
+      rowCommitment: [numbers],
+      satisfies: witnesses,
+      simulateProofs: [witnesses],
+      statisticsProofCodec: [1, 1],
+      trapdoorProof: [claim.signals],
+    },
+  ),
+  'proofs.VerificationKey.decode': row(VerificationKey.decode, developmentKey().bytes),
+  ...methods('proofs.VerificationKey', developmentKey(), {
     verify: [claim],
     verifyBatch: [[claim], secret],
   }),

@@ -3,14 +3,13 @@ import { availableParallelism } from 'node:os';
 import { encode } from '../../src/crypto/encoding/encoding.js';
 import { decodeG1, decodeG2 } from '../../src/crypto/proofs/bn254-points.js';
 import { figuresOf } from '../../src/crypto/proofs/chunk.js';
+import { developmentKey, simulateProofs } from '../../src/crypto/proofs/development-key.js';
 import {
   claimsOf,
-  developmentKey,
   linksTo,
   prepareStatistics,
-  simulateProofs,
   statisticsProofCodec,
-} from '../../src/crypto/proofs/index.js';
+} from '../../src/crypto/proofs/statistics-proof.js';
 import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';

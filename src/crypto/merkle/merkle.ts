@@ -12,7 +12,7 @@ export type { Consistency } from './consistency.js';
 export type { Inclusion } from './inclusion.js';
 export { HASH_LENGTH, leafHash } from './layers.js';
 export type { MultiInclusion } from './multiproof.js';
-export { type MerkleError, root, verifyConsistency, verifyInclusion, verifyMultiproof } from './verify.js';
+export { root, verifyConsistency, verifyInclusion, verifyMultiproof } from './verify.js';
 
 /**
  * Builds the layers of a tree, leaves first. merkletreejs pairs neighbours and promotes an unpaired last

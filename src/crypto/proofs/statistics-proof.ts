@@ -1,3 +1,7 @@
+// Zero-knowledge proofs that a Pedersen commitment hides the statistics of
+// committed rows. The composition is our own. Rows are split into chunks with one Groth16 proof each
+// (chunk.ts, groth16.ts), and a Schnorr proof links the chunks' commitments to the bank's
+// (equal-openings.ts). circuits/README.md has the exact statement.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';

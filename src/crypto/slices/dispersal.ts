@@ -17,7 +17,6 @@ export {
   type SliceDigest,
   sliceCodec,
   sliceCodecOf,
-  sliceDigestCodec,
   TAG_LENGTH,
 } from './format.js';
 

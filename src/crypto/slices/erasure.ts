@@ -3,7 +3,7 @@ import { expectAnyBytes } from '../encoding/bytes.js';
 import { erasureError, fragmentLength } from './fragments.js';
 import { fillData, fillParity } from './reed-solomon.js';
 
-export { type ErasureError, fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './fragments.js';
+export { fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './fragments.js';
 
 /**
  * The number of bytes that the coder processes at once, so that its memory does not grow with the payload.

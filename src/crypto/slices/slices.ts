@@ -20,15 +20,13 @@ import { leaves, withCipher } from './open.js';
 
 export {
   Dispersal,
-  type DispersalError,
   type DispersalHeader,
   type DispersalShape,
   headerCodec,
   type Slice,
-  type SliceDigest,
   sliceCodec,
 } from './dispersal.js';
-export { checkSlice, checkSliceDigest, type Opening, open, type SliceVerdict } from './open.js';
+export { checkSlice, checkSliceDigest, open } from './open.js';
 
 /**
  * Derives all randomness of a dispersal: the scalar that is secret-shared, and {@link WIDE_LENGTH} bytes for

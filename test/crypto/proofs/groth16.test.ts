@@ -3,14 +3,12 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { decodeG1, decodeG2, encodeG1, encodeG2 } from '../../../src/crypto/proofs/bn254-points.js';
 import {
-  type Claim,
   developmentKey,
-  FIELD,
   isDevelopmentKey,
-  MAX_KEY_LENGTH,
   trapdoorProof,
-  VerificationKey,
-} from '../../../src/crypto/proofs/index.js';
+} from '../../../src/crypto/proofs/development-key.js';
+import { type Claim, MAX_KEY_LENGTH, VerificationKey } from '../../../src/crypto/proofs/groth16.js';
+import { FIELD } from '../../../src/crypto/proofs/poseidon.js';
 import { codeOf } from '../../code-of.js';
 import { drawn, outsideSubgroup, seeded, upTo } from '../../zk/fixture.js';
 

@@ -2,23 +2,20 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { proveEqualOpenings } from '../../../src/crypto/proofs/equal-openings.js';
+import { chunkCount, MAX_VALUE } from '../../../src/crypto/proofs/limits.js';
+import { FIELD, poseidon } from '../../../src/crypto/proofs/poseidon.js';
 import {
-  chunkCount,
   claimsOf,
-  developmentKey,
-  FIELD,
   linksTo,
-  MAX_VALUE,
   type ProofRow,
   type ProofSubject,
-  poseidon,
   prepareStatistics,
   rowCommitment,
   type StatisticsProof,
-  simulateProofs,
   statisticsProofCodec,
-} from '../../../src/crypto/proofs/index.js';
+} from '../../../src/crypto/proofs/statistics-proof.js';
 import { add, commit, ORDER } from '../../../src/crypto/sharing/pedersen.js';
 import { codeOf } from '../../code-of.js';
 import { ANY, BLINDING, drawn, mod, rowsOf, seeded, upTo } from '../../zk/fixture.js';
