@@ -4,7 +4,7 @@
  *
  * A function that checks untrusted input returns false or null. Every other failure is a `ConcordatError` with one
  * of the documented codes, or with `ARGUMENT_WRONG_TYPE` or `BYTES_NOT_BYTES` for an argument of the wrong type.
- * The code has not been audited.
+ * An unknown option is refused with `ARGUMENT_UNKNOWN_OPTION`. The code has not been audited.
  *
  * @categoryDescription Keys and signatures
  * Generate keys, sign, certify votes and elect leaders.

@@ -255,6 +255,8 @@ export const HASH_DOMAINS = [
    * seed, round and view.
    */
   'application-election',
+  /** A caller's VRF secret key. Keyed with its seed, without parts. */
+  'application-vrf-key',
   /** The context of a caller's dispersal: domain and context. */
   'application-slices',
   /** One part: the checksum of a share or fragment, or the id of coded data. Three: a split secret's tag. */

@@ -1,3 +1,4 @@
+import { expectObject, wrongType } from '../encoding/argument.js';
 import { utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 
@@ -26,6 +27,22 @@ export function expectInteger(value: number, argument: string, min: number, max:
   throw new ConcordatError(
     { code: 'ARGUMENT_OUT_OF_RANGE', argument, min, max },
     `"${argument}" must be an integer from ${min} to ${max}`,
+  );
+}
+
+/**
+ * Returns an object of options that has no other properties than `known`. A misspelt threshold must not
+ * silently become the default.
+ * @throws `ARGUMENT_UNKNOWN_OPTION`
+ */
+export function expectOptions<T extends object>(options: T, known: readonly (keyof T & string)[]): T {
+  if (ArrayBuffer.isView(options) || Array.isArray(options)) wrongType('options', 'an object of options');
+  const unknown = Object.keys(expectObject(options, 'options')).find((key) => !known.includes(key as never));
+  if (unknown === undefined) return options;
+  const option = unknown.slice(0, 50);
+  throw new ConcordatError(
+    { code: 'ARGUMENT_UNKNOWN_OPTION', option },
+    `there is no option "${option}"; the options are ${known.join(', ')}`,
   );
 }
 

@@ -10,7 +10,7 @@ import { decode, encode, fixed, struct, u16 } from '../encoding/encoding.js';
 import { ConcordatError, isConcordatError, unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { expectRandom } from '../keys/entropy.js';
-import { domainBytes, expectInteger, findRepeat } from './arguments.js';
+import { domainBytes, expectInteger, expectOptions, findRepeat } from './arguments.js';
 
 /**
  * The published half of a member's key pair.
@@ -96,7 +96,7 @@ const voteCodec = struct<{ member: number; signature: Uint8Array }>({
  * @stable
  */
 export async function createCommittee(options: CommitteeOptions): Promise<Committee> {
-  const { domain, members } = expectObject(options, 'options');
+  const { domain, members } = expectOptions(options, ['domain', 'members', 'threshold']);
   const name = domainBytes(domain);
   const size = expectInteger(expectList(members, 'members').length, 'members.length', 1, MAX_MEMBERS);
   const { threshold = byzantineQuorum(size) } = options;

@@ -1,5 +1,5 @@
 // Leader election for callers' protocols, on the schedule that Concordat's own epochs follow.
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList } from '../encoding/argument.js';
 import { copyBytes, equalBytes, toHex, uint64 } from '../encoding/bytes.js';
 import { decode, encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../encoding/error.js';
@@ -8,7 +8,7 @@ import { firstSchedule, nextSchedule } from '../hashes/leader-schedule.js';
 import { ell2 } from '../hashes/vrf.js';
 import { expectRandom } from '../keys/entropy.js';
 import { edwardsKeyFault } from '../keys/public-key.js';
-import { domainBytes, expectInteger, findRepeat } from './arguments.js';
+import { domainBytes, expectInteger, expectOptions, findRepeat } from './arguments.js';
 
 /**
  * The terms of an election. Every party must use the same ones, with the keys in the same order.
@@ -91,7 +91,7 @@ const stateCodec = struct<State>({
  * @stable
  */
 export function startElection(options: ElectionOptions): Election {
-  const { domain } = expectObject(options, 'options');
+  const { domain } = expectOptions(options, ['domain', 'publicKeys', 'seed']);
   const seed = hash('application-election', domainBytes(domain), expectRandom(options.seed, 'seed'));
   const publicKeys = expectKeys(options.publicKeys).map(copyBytes);
   return electionAt({ round: 0, view: 0, seed, order: firstSchedule(seed, publicKeys), publicKeys });

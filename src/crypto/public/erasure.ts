@@ -1,9 +1,8 @@
-import { expectObject } from '../encoding/argument.js';
 import { equalBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import * as code from '../slices/erasure.js';
-import { expectInteger } from './arguments.js';
+import { expectInteger, expectOptions } from './arguments.js';
 import { forgedError, MAX_PIECES, readPieces, type Split, writePiece } from './pieces.js';
 
 /**
@@ -27,7 +26,12 @@ export interface EncodeOptions {
  */
 export function encode(data: Uint8Array, options: EncodeOptions): Uint8Array[] {
   const { length } = expectAnyBytes(data, 'data');
-  const count = expectInteger(expectObject(options, 'options').fragments, 'fragments', 1, MAX_PIECES);
+  const count = expectInteger(
+    expectOptions(options, ['fragments', 'threshold']).fragments,
+    'fragments',
+    1,
+    MAX_PIECES,
+  );
   const threshold = expectInteger(options.threshold, 'threshold', 1, count);
   const bodies = code.encode(data, threshold, count);
   const split: Split = { kind: 'fragment', id: hash('piece', data), threshold, count, length };

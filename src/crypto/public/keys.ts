@@ -6,6 +6,7 @@ import { createBankKeystore, openBankKeystore } from '../keys/bank-keystore.js';
 import { expectRandom } from '../keys/entropy.js';
 import type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
 import * as derivation from '../keys/keys.js';
+import { expectOptions } from './arguments.js';
 import { randomBytes } from './random.js';
 
 export type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
@@ -29,11 +30,12 @@ export function generateMnemonic(entropy?: Uint8Array): string {
 /**
  * Derives all secret keys of a bank from its mnemonic, by EIP-2333 and SLIP-0010.
  * @param mnemonic 24 English words in lower case, separated by single spaces
+ * @param passphrase the passphrase of BIP-39. A wrong one gives other keys, not an error. Keystores use none.
  * @throws `KEYS_MNEMONIC_INVALID`, or `RANDOMNESS_DEGENERATE` for a test mnemonic such as "abandon abandon … art".
  * @stable
  */
-export function deriveSecrets(mnemonic: string): BankSecrets {
-  return derivation.deriveSecrets(derivation.expectRandomMnemonic(mnemonic));
+export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
+  return derivation.deriveSecrets(derivation.expectRandomMnemonic(mnemonic), passphrase);
 }
 
 /**
@@ -58,7 +60,7 @@ export function createKeystore(
   password: string,
   options: { readonly cost?: number } = {},
 ): string {
-  const { cost } = expectObject(options, 'options');
+  const { cost } = expectOptions(options, ['cost']);
   const keystore = createBankKeystore(derivation.expectRandomMnemonic(mnemonic), nobleBls, {
     password,
     random: randomBytes,
@@ -81,7 +83,7 @@ export function openKeystore(
   password: string,
   options: { readonly maxCost?: number } = {},
 ): BankSecrets {
-  return openBankKeystore(parseKeystore(keystore), password, nobleBls, options);
+  return openBankKeystore(parseKeystore(keystore), password, nobleBls, expectOptions(options, ['maxCost']));
 }
 
 function parseKeystore(text: string): unknown {

@@ -5,13 +5,12 @@
 // the payload without knowing the salt, and so cannot make the tag fit. A tag outside the sharing would let one
 // holder test guesses of the secret.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectObject } from '../encoding/argument.js';
 import { copyBytes, equalSecrets, eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { encode } from '../encoding/encoding.js';
 import { isScalar, SCALAR_LENGTH, WIDE_LENGTH, weightedSum } from '../groups/scalars.js';
 import { hash } from '../hashes/hash.js';
 import { split as splitScalar, weightsAt } from '../sharing/shamir.js';
-import { expectInteger } from './arguments.js';
+import { expectInteger, expectOptions } from './arguments.js';
 import { forgedError, MAX_PIECES, readPieces, type Split, splitCodec, writePiece } from './pieces.js';
 import { randomBytes } from './random.js';
 
@@ -55,7 +54,12 @@ const tagOf = (facts: Split, payload: Uint8Array): Uint8Array =>
  */
 export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
   const { length } = expectAnyBytes(secret, 'secret');
-  const shares = expectInteger(expectObject(options, 'options').shares, 'shares', 2, MAX_PIECES);
+  const shares = expectInteger(
+    expectOptions(options, ['shares', 'threshold']).shares,
+    'shares',
+    2,
+    MAX_PIECES,
+  );
   const threshold = expectInteger(options.threshold, 'threshold', 2, shares);
   expectInteger(length, 'secret.length', 0, Math.floor(MAX_TOTAL_BYTES / shares));
   const facts: Split = { kind: 'share', id: randomBytes(32), threshold, count: shares, length };

@@ -1,4 +1,4 @@
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList } from '../encoding/argument.js';
 import { eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { decode, encode } from '../encoding/encoding.js';
 import { ConcordatError, isConcordatError, unlessRefused } from '../encoding/error.js';
@@ -13,7 +13,7 @@ import {
 } from '../slices/dispersal.js';
 import { MAX_CODED, MAX_FRAGMENTS } from '../slices/erasure.js';
 import { checkSlice, deal, open } from '../slices/slices.js';
-import { domainBytes, expectInteger } from './arguments.js';
+import { domainBytes, expectInteger, expectOptions } from './arguments.js';
 import { randomBytes } from './random.js';
 
 /**
@@ -52,14 +52,21 @@ const DEFAULT_MAX_LENGTH = 2 ** 24;
 const MAX_SLICES = 2 ** 16;
 
 function expectTerms(terms: Terms): CheckedTerms {
-  const {
-    domain,
-    context = new Uint8Array(0),
-    maxLength = DEFAULT_MAX_LENGTH,
-  } = expectObject(terms, 'terms');
+  expectOptions(terms, ['domain', 'context', 'receivers', 'faults', 'threshold', 'maxLength']);
+  const { domain, context = new Uint8Array(0), maxLength = DEFAULT_MAX_LENGTH } = terms;
+  const n = expectInteger(terms.receivers, 'receivers', 1, MAX_FRAGMENTS);
   // With fewer than four receivers the default would be no faults, and every slice would reveal the payload.
-  const n = expectInteger(terms.receivers, 'receivers', terms.faults === undefined ? 4 : 1, MAX_FRAGMENTS);
-  const f = expectInteger(terms.faults ?? Math.floor((n - 1) / 3), 'faults', 0, n - 1);
+  if (n < 4 && terms.faults === undefined)
+    throw new ConcordatError(
+      { code: 'SLICES_FAULTS_REQUIRED' },
+      'with fewer than four receivers, "faults" must say how many of them may collude',
+    );
+  const f = expectInteger(
+    terms.faults === undefined ? Math.floor((n - 1) / 3) : terms.faults,
+    'faults',
+    0,
+    n - 1,
+  );
   const k = expectInteger(terms.threshold ?? f + 1, 'threshold', f + 1, n);
   return {
     context: hash('application-slices', domainBytes(domain), expectAnyBytes(context, 'context')),
@@ -90,7 +97,8 @@ const readSlice = (dispersal: Dispersal, bytes: Uint8Array): Slice | null =>
  *
  * Any `faults` receivers learn only that length, unless they can compute discrete logarithms. The header is not
  * signed: your protocol must authenticate it, and make the receivers agree on one.
- * @throws `DOMAIN_INVALID`; `ARGUMENT_OUT_OF_RANGE`, also for a payload above `maxLength`; `ERASURE_TOO_LONG` if
+ * @throws `DOMAIN_INVALID`; `SLICES_FAULTS_REQUIRED`;
+ * `ARGUMENT_OUT_OF_RANGE`, also for a payload above `maxLength`; `ERASURE_TOO_LONG` if
  * the slices together would exceed 256 MiB.
  * @stable
  */

@@ -1,4 +1,5 @@
 import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
+import { keyedHash } from '../hashes/hash.js';
 import { ell2 } from '../hashes/vrf.js';
 import { expectRandom } from '../keys/entropy.js';
 import { randomBytes } from './random.js';
@@ -20,11 +21,14 @@ const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
   expectRandom(expectBytes(secretKey, 32, 'secretKey'), 'secretKey');
 
 /**
- * Generates a key pair from the platform's randomness.
+ * Generates a key pair. The secret key is a hash of the seed, so one seed can also serve `bls.generateKeyPair`.
+ * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh randomness.
+ * @throws `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern.
  * @stable
  */
-export function generateKeyPair(): KeyPair {
-  return keyPairOf(randomBytes(32));
+export function generateKeyPair(seed?: Uint8Array): KeyPair {
+  if (seed === undefined) return keyPairOf(randomBytes(32));
+  return keyPairOf(keyedHash('application-vrf-key', expectRandom(seed, 'seed')));
 }
 
 /**

@@ -47,7 +47,7 @@ const ROWS = {
     signersOf: [bytes, certificate],
   }),
   ...methods('vrf', vrf, {
-    generateKeyPair: [],
+    generateKeyPair: [bytes],
     keyPairOf: [bytes],
     prove: [bytes, bytes],
     verify: [publicKey, bytes, vrf.prove(bytes, bytes).proof],

@@ -108,6 +108,7 @@ describe('bls.createCommittee', () => {
     ['no members', { members: [] }, 'ARGUMENT_OUT_OF_RANGE'],
     ['a threshold of zero', { threshold: 0 }, 'ARGUMENT_OUT_OF_RANGE'],
     ['an unreachable threshold', { threshold: 5 }, 'ARGUMENT_OUT_OF_RANGE'],
+    ['a misspelt threshold', { quorum: 4 } as never, 'ARGUMENT_UNKNOWN_OPTION'],
     ['an empty domain', { domain: '' }, 'DOMAIN_INVALID'],
   ])('refuses %s', async (_, options, code) => {
     expect(await refusal(options)).toMatchObject({ code });

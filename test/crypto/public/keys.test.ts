@@ -12,6 +12,10 @@ describe('keys', () => {
     expect(keys.publicKeys(opened)).toEqual(keys.publicKeys(keys.deriveSecrets(mnemonic)));
   });
 
+  it('depend on the passphrase', () => {
+    expect(keys.deriveSecrets(mnemonic, 'passphrase').vault).not.toEqual(keys.deriveSecrets(mnemonic).vault);
+  });
+
   it('stay closed for a wrong password or an excessive cost', () => {
     expect(codeOf(() => keys.openKeystore(keystore, 'wrong'))).toBe('KEYSTORE_NOT_OPENED');
     expect(codeOf(() => keys.openKeystore(keystore, 'password', { maxCost: 10 }))).toBe(

@@ -17,6 +17,7 @@ describe('randomness from a caller', () => {
   const publicKeys = [vrf.keyPairOf(good).publicKey];
   const takers = [
     bls.generateKeyPair,
+    vrf.generateKeyPair,
     vrf.keyPairOf,
     keys.generateMnemonic,
     (bytes: Uint8Array) => vrf.prove(bytes, good),

@@ -66,6 +66,11 @@ describe('shamir.split', () => {
     expect(codeOf(() => split(secret, { shares: count, threshold }))).toBe('ARGUMENT_OUT_OF_RANGE');
   });
 
+  it('takes no randomness from the caller', () => {
+    const withZeros = { ...options, coefficients: new Uint8Array(96) };
+    expect(codeOf(() => split(secret, withZeros))).toBe('ARGUMENT_UNKNOWN_OPTION');
+  });
+
   it('refuses text, and shares that would exceed 256 MiB', () => {
     expect(codeOf(() => split('secret' as never, options))).toBe('BYTES_NOT_BYTES');
     const long = new Uint8Array(2 ** 20 + 1);

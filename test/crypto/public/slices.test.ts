@@ -78,10 +78,15 @@ describe('slices', () => {
       ).toBe('SLICES_DEALER_FAULTY');
   });
 
-  it.each([{ receivers: 3 }, { receivers: 257 }, { faults: 4 }, { threshold: 1 }, { maxLength: 99 }])(
+  it.each([{ receivers: 257 }, { faults: 4 }, { threshold: 1 }, { maxLength: 99 }])(
     'are not dealt with %o',
     (changed) => {
       expect(codeOf(() => disperse({ ...terms, ...changed }, payload))).toBe('ARGUMENT_OUT_OF_RANGE');
     },
   );
+
+  it('are not dealt under a default that the caller may not mean', () => {
+    expect(codeOf(() => disperse({ ...terms, receivers: 3 }, payload))).toBe('SLICES_FAULTS_REQUIRED');
+    expect(codeOf(() => disperse({ ...terms, fault: 2 } as never, payload))).toBe('ARGUMENT_UNKNOWN_OPTION');
+  });
 });

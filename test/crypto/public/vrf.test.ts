@@ -15,6 +15,12 @@ const proofOf = (election: vrf.Election) => election.prove(pairs[election.leader
 const nextRound = (election: vrf.Election) => election.next(proofOf(election))!;
 
 describe('the VRF', () => {
+  it('derives a key from a seed without revealing the seed', () => {
+    const pair = vrf.generateKeyPair(options.seed);
+    expect(vrf.generateKeyPair(options.seed)).toEqual(pair);
+    expect(pair.secretKey).not.toEqual(options.seed);
+  });
+
   it.each(RFC_9381)('gives example $example of RFC 9381, under that key and input only', (vector) => {
     const { secretKey, publicKey } = vrf.keyPairOf(fromHex(vector.SK));
     const input = fromHex(vector.alpha_hex);
