@@ -24,6 +24,7 @@ export interface DecisionOptions {
   /**
    * The decision's write-ahead log, after a crash. A bank that votes again without it counts as one of the f
    * faulty banks.
+   * @internal
    */
   readonly log?: readonly Uint8Array[] | undefined;
 }

@@ -12,7 +12,7 @@ import {
 } from './state-machine.js';
 
 /** The maximum length of an operation's result in bytes. */
-export const MAX_RESULT = 128;
+const MAX_RESULT = 128;
 
 /**
  * The outcome of one operation.

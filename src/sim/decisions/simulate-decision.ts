@@ -81,6 +81,14 @@ export interface SimulatedDecision {
  * Runs a decision among banks in this process, with real keys and signatures on a simulated network. The
  * banks make further attempts until all honest ones have a certificate or their `votes` run out.
  * @throws `OPTION_INVALID`, `DecisionError`, `TOO_MANY_FAULTS`
+ * @example
+ * ```ts
+ * import { simulateDecision } from 'concordat/sim';
+ *
+ * const banks = ['north', 'south', 'east', 'west'].map((id) => ({ id, votes: ['reject'] as const }));
+ * const { result } = await simulateDecision({ id: 'fee', subject: 'Raise the fee', banks });
+ * console.log(result.outcome); // rejected
+ * ```
  * @category Simulating
  * @experimental
  */

@@ -3,7 +3,7 @@ import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { DryRunOptions } from '../../protocol/local/options.js';
+import type { DryRunProver } from '../../protocol/local/proof-host.js';
 import {
   type ManifestDocument,
   manifestDocument,
@@ -48,7 +48,7 @@ interface ConsortiumSettings extends NetworkOptions {
    * The prover: one from `openProver` of `concordat/zk`, or `stand-in`, which is fast and proves nothing.
    * @experimental
    */
-  readonly prover?: NonNullable<DryRunOptions['prover']>;
+  readonly prover?: DryRunProver;
   /** Called with a short description of each stage of the run. */
   readonly onProgress?: (text: string) => void;
 }
@@ -73,9 +73,7 @@ export interface SimulateOptions extends GeneratedOptions, ConsortiumSettings {
  * @category Simulating
  * @stable
  */
-export interface SimulateDatasetsOptions<S extends Schema = Schema>
-  extends ConsortiumSettings,
-    CustomRules<NoInfer<S>> {
+export interface SimulateDatasetsOptions<S extends Schema = Schema> extends ConsortiumSettings {
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
   /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
@@ -84,6 +82,16 @@ export interface SimulateDatasetsOptions<S extends Schema = Schema>
     | readonly { readonly id: string; readonly dataset: Dataset<NoInfer<S>> }[];
   /** The strategy of each Byzantine bank, by the bank's name. With more than f of them, no guarantee holds. */
   readonly adversaries?: Readonly<Record<string, AdversaryName | Adversary>>;
+  /**
+   * The rule for each field whose definition says `resolve: { function: NAME }`, by that name.
+   * @experimental
+   */
+  readonly functions?: NonNullable<CustomRules<NoInfer<S>>['functions']>;
+  /**
+   * A function that is asked about every disputed key before the rules of its fields.
+   * @experimental
+   */
+  readonly decide?: NonNullable<CustomRules<NoInfer<S>>['decide']>;
   /** Limits breaks and explanations to what the named honest bank would learn in a real consortium. */
   readonly reportOf?: string;
   /**

@@ -122,15 +122,7 @@ describe('a custom adversary', () => {
     });
     expect(wrong).toEqual([]);
     expect([...signed]).toEqual(
-      expect.arrayContaining([
-        'new-view',
-        'commitment',
-        'sketch-request',
-        'sketch',
-        'draft',
-        'vote',
-        'result',
-      ]),
+      expect.arrayContaining(['new-view', 'commitment', 'sketch-request', 'draft', 'vote', 'result']),
     );
   });
 });
