@@ -240,7 +240,7 @@ export function defineAdversary(adversary: Adversary): Adversary {
   return Object.freeze({ ...adversary });
 }
 
-/** Creates the functions of an {@link AttackContext} that encode, decode and sign. */
+/** @internal Creates the functions of an {@link AttackContext} that encode, decode and sign. */
 export function createAttackTools(
   manifest: Manifest,
   secrets: BankSecrets,
