@@ -1,0 +1,77 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { openBank } from '../../../src/node/bank/open-bank.js';
+import type { BankHandle } from '../../../src/node/bank/types.js';
+import { secureTransport } from '../../../src/node/transport/pipe/secure-transport.js';
+import { build, ROOT } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+import { PASSWORD, until } from '../service/world.js';
+
+const FOUNDERS = ['a', 'b', 'c', 'd'];
+
+it('banks without addresses or data files create a consortium, and admit a fifth while they run', {
+  timeout: 300_000,
+}, async ({ onTestFinished }) => {
+  build();
+  const folder = new Folder();
+  const children: ChildProcess[] = [];
+  const banks: BankHandle[] = [];
+  onTestFinished(async () => {
+    for (const child of children) child.kill('SIGKILL');
+    await Promise.all(banks.map((bank) => bank.close({ force: true })));
+    folder.remove();
+  });
+  const command = (line: string) => {
+    const child = spawn(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...line.split(' ')], {
+      cwd: folder.path,
+      env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    const run = { stderr: '', code: once(child, 'close').then(([code]) => code) };
+    child.stderr.on('data', (text) => {
+      run.stderr += text;
+    });
+    children.push(child);
+    return run;
+  };
+  const expectSuccess = async (runs: readonly ReturnType<typeof command>[]) => {
+    for (const run of runs) expect(await run.code, run.stderr).toBe(0);
+  };
+  const inboxes = new Map<string, (bytes: Uint8Array) => void>();
+  const open = async (bank: string) => {
+    const transport = secureTransport({
+      send: (to, bytes) => setImmediate(() => inboxes.get(to)?.(bytes)),
+      onMessage: (handler) => void inboxes.set(bank, handler),
+    });
+    const config = folder.at(`${bank}/node.json`);
+    banks.push(await openBank({ config, password: PASSWORD, transport, records: () => [{ id: 1 }] }));
+  };
+  const inputsOf = async (epoch: number) => {
+    await Promise.all(banks.map((bank) => bank.requestEpoch()));
+    const results = await Promise.all(banks.map((bank) => bank.results({ after: epoch - 1 }).next()));
+    return results.at(-1)!.value!.seal.inputs;
+  };
+
+  const fields = { id: { type: 'integer' } };
+  folder.write('schema.json', { name: 'x', version: 1, absence: 'vote', key: ['id'], fields });
+  const terms = { schema: 'schema.json', profile: 'shared', banks: FOUNDERS, epochs: { gatherMs: 120_000 } };
+  folder.write('consortium.json', terms);
+  const refused = command('init consortium.json --bank a');
+  expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "custom"')]);
+  folder.alter('consortium.json', { transport: 'custom' });
+  await expectSuccess(FOUNDERS.map((bank) => command(`init consortium.json --bank ${bank} --kdf-cost 10`)));
+  expect(Object.keys(folder.json('a/node.json'))).toEqual(['bank', 'keys', 'transport', 'epochs']);
+  for (const bank of FOUNDERS) await open(bank);
+  expect(await inputsOf(0)).toEqual(FOUNDERS);
+
+  const joining = command('join --bank e --kdf-cost 10');
+  const fingerprint = await until(() => /fingerprint of e: (\w{64})/.exec(joining.stderr)?.[1]);
+  const add = (bank: string) =>
+    command(`add-bank e --config ${bank}/node.json --epoch 1 --fingerprint ${fingerprint}`);
+  await expectSuccess([...FOUNDERS.map(add), joining]);
+  await open('e');
+  await until(() => banks.every((bank) => bank.status().linked.length === 4));
+  expect(await inputsOf(1)).toEqual([...FOUNDERS, 'e']);
+});
