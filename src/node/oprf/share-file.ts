@@ -20,7 +20,7 @@ import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import { jsonText } from '../../report/files/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
-import { SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { createFiles, SECRET_FILE } from '../../system/output.js';
 
 const FORMAT = 'concordat-share';
 const shape = v.strictObject({
@@ -80,7 +80,7 @@ export function writeSecret(
   const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
   asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
   const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
-  writeNewFiles([{ path, text, mode: SECRET_FILE }]);
+  createFiles([{ path, text, mode: SECRET_FILE }]);
 }
 
 /**

@@ -12,6 +12,7 @@ import { planCodec } from '../../protocol/oprf/dkg/messages.js';
 import { createDkgOffer, type DkgContribution, type DkgPredecessor } from '../../protocol/oprf/dkg/offer.js';
 import { formerIndex } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { inputError } from '../../system/errors.js';
+import { deferSignals } from '../../system/signals.js';
 import {
   eraseSecret,
   fileOfBank,
@@ -62,6 +63,7 @@ export class ShareFolder {
     const share = holds ? readShare(folder, predecessor, id, secrets) : null;
     const oneTime = randomBytes(32);
     this.#forget();
+    deferSignals();
     writeSecret(this.#oneTime, oneTime, secrets, predecessor?.oprf);
     return createDkgOffer(id, { oneTime, share }, predecessor, secrets, identity);
   }
@@ -96,6 +98,7 @@ export class ShareFolder {
     const { folder, bank, secrets } = this;
     const index = body.banks.findIndex(({ id }) => id === bank);
     const receive = () => sharing.receive(index, this.#readOneTime());
+    deferSignals();
     if (!existsSync(shareFile(folder, body.oprf!, bank)))
       writeShare(folder, body.oprf!, bank, receive(), secrets, predecessor?.oprf);
     const share = readShare(folder, body, bank, secrets);
