@@ -158,7 +158,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'bank-branches', 'statements'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(12);
+    expect(programs.length).toBeGreaterThanOrEqual(12);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -83,7 +83,7 @@ export class BankSecrets implements SecretBytes {
   /**
    * Calls `use` with a copy of a secret and returns its result. The copy is erased when `use` returns or
    * throws, so `use` must not keep it or be asynchronous.
-   * @throws {@link KeysError} `KEYS_ERASED` or `KEYS_PURPOSE_UNKNOWN`, `ArgumentError`, and any error of
+   * @throws `KEYS_ERASED` or `KEYS_PURPOSE_UNKNOWN`, `ArgumentError`, and any error of
    * `use`.
    */
   use<T>(purpose: keyof SecretBytes, use: (secret: Uint8Array) => T): T {
