@@ -9,7 +9,7 @@ import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { Accept, ConnectionProvider, SecureStream } from '../connection-provider.js';
 import type { LinkLimits } from '../limits.js';
-import { TlsEndpoint } from '../tls.js';
+import { TlsEndpoint } from '../tls-endpoint.js';
 import type { LinkRefusal } from '../types.js';
 import { PipeConnection } from './connection.js';
 import {

@@ -1,0 +1,87 @@
+import { constants } from 'node:crypto';
+import { once } from 'node:events';
+import type { Duplex } from 'node:stream';
+import {
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type Server,
+  type TLSSocket,
+  type TlsOptions,
+} from 'node:tls';
+import { generateCertificate, rawKey } from './certificate.js';
+import type { InboundConnection, SecureStream } from './connection-provider.js';
+import type { Address } from './tcp.js';
+
+const ALPN = 'concordat/1';
+/**
+ * No certificate chain is required. The handshake still proves the key, and the link layer admits only
+ * endorsed keys.
+ */
+const HANDSHAKE_OPTIONS = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
+
+/** One end of TLS 1.3 connections, with a new ephemeral key, mutual certificates and no session resumption. */
+export class TlsEndpoint {
+  readonly publicKey: Uint8Array;
+  readonly #options: TlsOptions;
+  readonly #secureContext: SecureContext;
+
+  constructor() {
+    const { key, cert, publicKey } = generateCertificate();
+    this.publicKey = publicKey;
+    this.#options = { key, cert, ca: cert, minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET };
+    this.#secureContext = createSecureContext(this.#options);
+  }
+
+  /**
+   * Creates a server that does not listen yet.
+   * @param inboundOf returns the connection that a socket belongs to
+   */
+  createServer(inboundOf: (socket: TLSSocket) => Pick<InboundConnection, 'secured'> | undefined): Server {
+    const server = createServer({ ...this.#options, ...HANDSHAKE_OPTIONS, requestCert: true }, (socket) => {
+      const connection = inboundOf(socket);
+      const stream = secureStreamOf(socket);
+      if (connection && stream) connection.secured(stream);
+      else socket.destroy();
+    });
+    return server.on('tlsClientError', (_, socket) => socket.destroy());
+  }
+
+  /** Performs a client's handshake with an address, or over an existing stream. */
+  async connect(target: Address | { socket: Duplex }, signal: AbortSignal): Promise<SecureStream> {
+    const socket = connect({ ...target, ...HANDSHAKE_OPTIONS, secureContext: this.#secureContext });
+    socket.on('error', () => socket.destroy());
+    try {
+      await once(socket, 'secureConnect', { signal });
+      const stream = secureStreamOf(socket);
+      if (!stream) throw new Error('another protocol, or no Ed25519 key');
+      return stream;
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
+  }
+}
+
+function provenKey(socket: TLSSocket): Uint8Array | null {
+  try {
+    return rawKey(socket.getPeerX509Certificate()?.publicKey);
+  } catch {
+    return null; // Node.js cannot read this kind of key.
+  }
+}
+
+function secureStreamOf(socket: TLSSocket): SecureStream | null {
+  socket.on('error', () => socket.destroy());
+  const key = provenKey(socket);
+  if (!key || socket.alpnProtocol !== ALPN) return null;
+  socket.setNoDelay(true);
+  return {
+    key,
+    listen: ({ data, drain, closed }) =>
+      socket.on('data', data).on('drain', drain).on('end', closed).on('close', closed),
+    write: (bytes) => socket.write(bytes),
+    destroy: () => socket.destroy(),
+  };
+}
