@@ -55,6 +55,7 @@ const MAX_PAIRS = 1 << 24;
  * and must not be used in a reconcile function.
  *
  * @param faults the fault tolerance f
+ * @internal
  */
 export function discoverTruth(
   schema: Schema,

@@ -225,6 +225,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
 /**
  * Derives the breaks, tolerated differences and explanations from the decisions, using the records that the
  * caller knows. The result root does not depend on them.
+ * @internal
  */
 export function describeOutcome(
   request: ReconcileRequest,

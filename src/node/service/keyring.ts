@@ -94,6 +94,7 @@ export class Keyring {
  * Erases a bank's OPRF key shares of all configurations before the one in force.
  * @returns the erased files
  * @throws `OUTPUT_FAILED`
+ * @internal
  */
 export function eraseFormerShares(
   folder: string,

@@ -58,7 +58,7 @@ export interface OverrideSetVersion {
   readonly signatures: readonly {
     /** The index of the signer. */
     readonly bank: number;
-    /** The Ed25519 signature over the digest of {@link overrideSetId}, 64 bytes. */
+    /** The Ed25519 signature over the digest that identifies this version, 64 bytes. */
     readonly signature: Uint8Array;
   }[];
 }
@@ -187,6 +187,7 @@ export function mayApply(
 /**
  * Checks that the overrides match the version's digest and fit the schema. It does not check signatures.
  * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
+ * @internal
  */
 export function checkOverrideSet({ schema, oprf }: Manifest, overrideSet: OverrideSet): OverrideSet {
   const { version, salt, overrides } = overrideSet;

@@ -17,7 +17,10 @@ import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotKey } from '../
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** The parts of a manifest that are needed to verify certificates. */
+/**
+ * The parts of a manifest that are needed to verify certificates.
+ * @internal
+ */
 export type Voters = Pick<Manifest, 'consortiumId' | 'keys' | 'size' | 'faults' | 'quorum'>;
 
 /** The two phases of consensus. A vote's signature covers its phase. */
@@ -74,7 +77,10 @@ export function ballotStatement(ballot: Ballot, banks: number): Statement {
   };
 }
 
-/** Returns the digest that a bank signs to cast this ballot. */
+/**
+ * Returns the digest that a bank signs to cast this ballot.
+ * @internal
+ */
 export const ballotDigest = ({ consortiumId, size }: Voters, ballot: Ballot): Uint8Array =>
   statementDigest(consortiumId, ballotStatement(ballot, size));
 
@@ -123,6 +129,7 @@ export function certifiedBallot(certificate: QuorumCertificate): Ballot {
 /**
  * Verifies that a quorum of the manifest's banks signed the certificate's ballot. The signers of a valid
  * attested certificate are its whole electorate, because they signed the electorate too.
+ * @internal
  */
 export function verifyCertificate(
   manifest: Voters,
@@ -183,6 +190,7 @@ export function highestSlot(highSlots: readonly (Slot | null)[]): Slot | null {
 /**
  * Verifies that a quorum signed these timeouts, and that the enclosed certificate is for the highest slot
  * that they report.
+ * @internal
  */
 export function verifyTimeoutCertificate(
   manifest: Voters,

@@ -67,6 +67,7 @@ interface RoundVotes {
  * Aggregates the votes that banks send to all. Votes may overtake their proposal, so unlike a leader's tally
  * the pool does not know the value and groups equal votes. It keeps one vote of each bank in each round; the
  * caller bounds the number of rounds.
+ * @internal
  */
 export class VotePool {
   readonly #rounds = new Map<string, RoundVotes>();

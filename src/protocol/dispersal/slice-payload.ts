@@ -123,6 +123,7 @@ export function decodePadded(records: number, padded: Uint8Array): Payload {
 /**
  * Returns the maximum length in bytes of a payload with this many records. It bounds what a dealer can make
  * its receivers store and send to each other.
+ * @internal
  */
 export function payloadLimit(
   { schema, statistics, oprf }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,

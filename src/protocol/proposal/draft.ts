@@ -277,6 +277,7 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
 /**
  * Returns the rule that decides which rows of a draft's conflict table are closed (their records are not
  * disclosed), and so which version digests the table shows.
+ * @internal
  */
 export function tableRule(
   manifest: Manifest,
@@ -331,7 +332,10 @@ export const agreedCodec: Codec<AgreedSlices> = struct<AgreedSlices>({
   summed: dealersCodec,
 });
 
-/** The members of a manifest that decide which slices are agreed and summed. */
+/**
+ * The members of a manifest that decide which slices are agreed and summed.
+ * @internal
+ */
 export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
 
 /**
@@ -374,6 +378,7 @@ export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | '
  * that all q list are summed. Nothing is summed if those are fewer than {@link minSummedDealers}.
  *
  * @param lists the holdings of each bank, sorted by dealer
+ * @internal
  */
 export function agreedFrom(
   manifest: DispersalTerms,
@@ -393,7 +398,10 @@ export function agreedFrom(
   return { holdings, summed: summedOf(manifest, lists, holdings) };
 }
 
-/** Computes the agreed slices when every attester lists the same holdings. */
+/**
+ * Computes the agreed slices when every attester lists the same holdings.
+ * @internal
+ */
 export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly Holding[]): AgreedSlices {
   const dealers = holdings.map(({ dealer }) => dealer);
   const sums = manifest.statistics === 'aggregate' && dealers.length >= minSummedDealers(manifest);

@@ -79,6 +79,7 @@ export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | '
  * Derives the manifest bodies of all partitions from the manifest of one. They differ only in the partition
  * index.
  * @throws `PARTITIONS_MALFORMED` for the manifest of a whole table
+ * @internal
  */
 export function partitionBodies({ body }: Manifest): ManifestBody[] {
   if (!body.schema.partition)

@@ -32,6 +32,7 @@ export function sealedEpochCodec(banks: number): Codec<SealedEpoch> {
 /**
  * Returns the header field by which a seal fails to be this chain's next epoch, or null if all match. It
  * verifies no signature.
+ * @internal
  */
 export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'parent' | 'schedule' | null {
   if (header.epoch !== chain.epoch) return 'epoch';

@@ -51,7 +51,10 @@ export interface Suite {
 }
 
 /** The part of a suite that verifies signatures. Manifests, receipts and seals without evidence need no more. */
-export type SignatureSuite = Pick<Suite, 'bls' | 'identity'>;
+export interface SignatureSuite {
+  readonly bls: Bls;
+  readonly identity: IdentityScheme;
+}
 
 const dispersal: DispersalScheme = {
   dealing: Dispersal.accept,

@@ -92,7 +92,10 @@ export function dryRunReport(run: FinishedRun, byEpoch?: readonly EpochReport[])
   };
 }
 
-/** Returns the name of the BLS backend, and the reason if it is a fallback. */
+/**
+ * Returns the name of the BLS backend, and the reason if it is a fallback.
+ * @internal
+ */
 export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryptography'] {
   return fallback === undefined ? { bls: name } : { bls: name, fallback };
 }

@@ -66,6 +66,7 @@ export interface OutcomeDetails {
 /**
  * Converts an outcome into readable form, adds patterns and advice, and redacts sensitive values.
  * @param visible the breaks and explanations to report, if they are not the outcome's own
+ * @internal
  */
 export function nameOutcome(
   { schema, faults }: { readonly schema: Schema; readonly faults: number },
