@@ -98,7 +98,7 @@ export class BankSecrets implements SecretBytes {
 
   /**
    * Registers an object derived from these secrets, such as a key, to be erased with them. It is held weakly.
-   * @throws {@link KeysError} `KEYS_ERASED`, `ArgumentError`
+   * @throws `KEYS_ERASED`, `ArgumentError`
    * @internal
    */
   alsoErase(made: Erasable): void {

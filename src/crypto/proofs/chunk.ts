@@ -11,13 +11,13 @@ import { FIELD, isElement, poseidon } from './poseidon.js';
 export interface ColumnRules {
   /** Whether every row must have a value. */
   readonly mandatory: boolean;
-  /** The smallest allowed value, at least {@link MIN_VALUE}. */
+  /** The smallest allowed value, at least -2^63. */
   readonly min: bigint;
-  /** The largest allowed value, from `min` to {@link MAX_VALUE}. */
+  /** The largest allowed value, from `min` to 2^63 - 1. */
   readonly max: bigint;
 }
 
-/** The public input for one chunk: up to {@link CHUNK_ROWS} rows in two columns. */
+/** The public input for one chunk: up to 32 rows in two columns. */
 export interface ChunkStatement {
   /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
   readonly binding: bigint;

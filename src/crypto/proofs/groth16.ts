@@ -24,9 +24,9 @@ const PROOFS_PER_LOOP = 32;
 
 /** A proof with its public signals. Both are untrusted. */
 export interface Claim {
-  /** The public signals, each in [0, {@link FIELD}). */
+  /** The public signals, each an element of the scalar field of BN254. */
   readonly signals: readonly bigint[];
-  /** The proof, {@link PROOF_LENGTH} bytes. */
+  /** The proof, 128 bytes. */
   readonly proof: Uint8Array;
 }
 
@@ -89,7 +89,7 @@ export class VerificationKey implements Verifier {
   /**
    * Decodes a key from `α ‖ β ‖ γ ‖ δ ‖ IC…`. Every point must be compressed, canonical, in its group and not
    * infinity. This costs about as much as verifying a proof, so keep the result.
-   * @throws {@link ProofError} `PROOF_KEY_INVALID`, `PROOF_POINT_INVALID`.
+   * @throws `PROOF_KEY_INVALID`, `PROOF_POINT_INVALID`.
    */
   static decode(bytes: Uint8Array): VerificationKey {
     const { length } = expectAnyBytes(bytes, 'key');

@@ -102,7 +102,8 @@ export interface OpenedStatistics {
   /** Names of the banks whose statistics are included, at most 1024. */
   readonly banks: readonly string[];
   /**
-   * The sums over these banks, in the order of {@link columnStatistics}. They are signed and below 2^511 in
+   * The sums over these banks, as the count, sum and sum of squares of each numeric field outside the key.
+   * They are signed and below 2^511 in
    * magnitude.
    */
   readonly totals: readonly bigint[];

@@ -77,32 +77,45 @@ export type OnlyKnownSettings<F> = F extends { readonly type: infer Type extends
   ? Refuse<`${Exclude<keyof F & string, keyof Extract<FieldDefinition, { readonly type: Type }>>} is not a setting of type ${Type}`>
   : unknown;
 
+/** The value of a timestamp field: a JavaScript `Date`. */
 // biome-ignore lint/style/noRestrictedGlobals: only the type is used, which cannot read the clock.
 export type Instant = Date;
 
+/** The type of a value in a returned row, by the type of its field. */
 interface ValueTypes {
+  /** A whole number of any size that a field allows. */
   integer: bigint;
+  /** Exact decimal text, such as `'12.50'`. */
   decimal: string;
+  /** The text after normalisation. */
   string: string;
+  /** A calendar day as `YYYY-MM-DD`. */
   date: string;
+  /** A point in time. */
   timestamp: Instant;
+  /** True or false. */
   boolean: boolean;
 }
 
+/** The types that a row given to a dataset may use, by the type of its field. */
 interface InputTypes extends Omit<ValueTypes, 'integer' | 'timestamp'> {
+  /** A `bigint`, a safe integer, or decimal digits. */
   integer: bigint | number | string;
+  /** A `Date`, or ISO 8601 text. */
   timestamp: Instant | string;
 }
 
+/** The type of a field's value when it is not null. */
 type Present<F, Types> = F extends { readonly values: readonly (infer Value)[] }
   ? Value
   : F extends { readonly type: infer Type extends keyof Types }
     ? Types[Type]
     : never;
 
+/** The type `null` if a field is optional, and otherwise `never`. */
 type NullOf<F> = 'optional' extends keyof F ? (true extends F['optional'] ? null : never) : never;
 
-// `F extends unknown` makes editors show the resulting union instead of the alias.
+/** The type of a field in a returned row. The condition makes editors show the union instead of this alias. */
 type ValueOf<F> = F extends unknown ? Present<F, ValueTypes> | NullOf<F> : never;
 
 /** Normalisation steps can turn any text into a value, so a field that has some accepts every string. */
@@ -110,10 +123,12 @@ type InputOf<F> = F extends { readonly normalise: unknown }
   ? Present<F, InputTypes> | NullOf<F> | string
   : Present<F, InputTypes> | NullOf<F>;
 
+/** The names of the optional fields. */
 type OptionalNames<Fields> = {
   [N in keyof Fields]: null extends NullOf<Fields[N]> ? N : never;
 }[keyof Fields];
 
+/** The name of the custom function that resolves a field, or `never` if it has none. */
 type FunctionOf<F> = F extends { readonly resolve: { readonly function: infer Name extends string } }
   ? Name
   : never;

@@ -1,6 +1,6 @@
 /** The type of a field, with the settings that are specific to that type. */
 export type FieldKind =
-  /** A whole number of at most {@link MAX_INTEGER_BYTES} bytes. */
+  /** A whole number of at most 64 bytes. */
   | { readonly type: 'integer' }
   /**
    * A number with exactly `scale` digits after the decimal point, stored as an integer scaled by 10^scale.

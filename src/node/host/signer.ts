@@ -14,7 +14,7 @@ export interface Signer {
    * Sends an encoded request to one of the signer's services, such as `epochs`. The request waits until other
    * banks have confirmed that the signer was not restored from an old backup, and is answered once all its
    * effects are durable.
-   * @throws {@link SignerError}, an encoding error, or whatever the service throws
+   * @throws an error of the signer, an encoding error, or whatever the service throws
    */
   call(service: string, request: Uint8Array): Promise<unknown>;
   /**

@@ -147,11 +147,15 @@ export type ConfigSource = string | ConfigObject;
 
 /** An error in a configuration. The line and column are null if it was given as an object. */
 export interface ConfigProblem {
+  /** The name of the configuration file. */
   readonly file: string;
+  /** The line of the error, counted from 1. */
   readonly line: number | null;
+  /** The column of the error, counted from 1. */
   readonly column: number | null;
   /** The path of the member, such as `peers.north`. */
   readonly member: string;
+  /** The explanation of the error. */
   readonly reason: string;
 }
 

@@ -13,6 +13,7 @@ export type LogFields = Readonly<
   Record<string, string | number | boolean | null | undefined | readonly string[]>
 >;
 
+/** The severity of a log event. */
 type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 /** A logger with a method for each level, such as pino or `console`. */

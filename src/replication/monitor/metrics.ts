@@ -195,7 +195,7 @@ export class ReplicationMetrics {
   }
 }
 
-/** An aspect of a replica's health. See {@link healthOf}. */
+/** An aspect of a replica's health. */
 export type HealthFactor =
   | 'leader'
   | 'state'

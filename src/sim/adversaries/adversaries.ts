@@ -57,6 +57,7 @@ const OPRF_ADVERSARIES = [greedyGuesser, guessedRecords, badServer, budgetThief,
 /** The names of the strategies that act only under the private profile. */
 export const OPRF_STRATEGIES: readonly string[] = OPRF_ADVERSARIES.map(({ name }) => name);
 
+/** The built-in strategies. Each key is a name that `simulate` and the command line accept. */
 const BUILT_IN = {
   silent,
   crash,

@@ -92,6 +92,7 @@ export type PaymentsSchema = ReturnType<typeof paymentsWith>;
 /** The payments schema in which a bank that lacks a record abstains. */
 const ABSTAINING: Schema = paymentsWith('abstain');
 
+/** Defines the schema of the generated payments, with a policy for records that a bank lacks. */
 function paymentsWith(absence: Schema['absence']) {
   return defineSchema({
     name: 'interbank-payments',
