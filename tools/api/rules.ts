@@ -10,8 +10,18 @@ export const MAX_NAMES = 400;
 /** The main names of each subpath, which need an example. In the root, every function and class needs one. */
 const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/verify': ['verifySeal', 'verifyReceipt'],
+  'concordat/crypto': ['hash'],
   'concordat/protocol': ['Bank'],
+  'concordat/replication': ['failOperation'],
   'concordat/node': ['openBank', 'secureTransport'],
+  'concordat/sources': ['readSource'],
+  'concordat/sources/xlsx': ['openXlsx'],
+  'concordat/sources/parquet': ['openParquet'],
+  'concordat/sources/duckdb': ['openDuckdb'],
+  'concordat/sources/postgres': ['openPostgres'],
+  'concordat/sqlite': ['SqliteStore'],
+  'concordat/libp2p': ['libp2pTransport'],
+  'concordat/zk': ['openProver'],
   'concordat/sim': ['simulate', 'defineAdversary'],
 };
 
@@ -105,7 +115,7 @@ export function exampleProblems(surface: Surface): string[] {
         `${name} needs an @example that imports what it uses and has "console.log(…); // output"`,
       );
   }
-  if (![...surface.exports.values()].some((declaration) => runnableExamples(declaration).length > 0))
-    problems.push('the main function or class needs a runnable @example');
+  if (!isRoot(surface) && !MAIN_NAMES[surface.name])
+    problems.push('its main function or class must be listed in MAIN_NAMES in tools/api/rules.ts');
   return problems;
 }

@@ -103,8 +103,7 @@ export interface OpenedStatistics {
   readonly banks: readonly string[];
   /**
    * The sums over these banks, as the count, sum and sum of squares of each numeric field outside the key.
-   * They are signed and below 2^511 in
-   * magnitude.
+   * They are signed and below 2^511 in magnitude.
    */
   readonly totals: readonly bigint[];
   /** The statistics of each bank, in the order of `banks`, or null if only the totals were opened. */
