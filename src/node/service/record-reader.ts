@@ -8,8 +8,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { usageError } from '../../system/errors.js';
 import { bankError } from './bank-error.js';
+import type { NodeConfig } from './config.js';
 import { type EpochRecords, readRecords } from './data-source.js';
-import type { SessionDependencies } from './types.js';
 
 /**
  * The argument of the `records` function of {@link openBank}.
@@ -55,6 +55,13 @@ export function expectSchema(schema: Schema | undefined, manifest: Manifest, epo
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
 const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Date.now());
 
+/** The parts of the service that a reader uses. */
+interface ReaderDependencies {
+  readonly config: NodeConfig;
+  readonly records?: RecordsFunction | undefined;
+  report(error: unknown): void;
+}
+
 /** Runs one read at a time under one manifest. A new read aborts the previous one. */
 export class RecordReader {
   #controller: AbortController | null = null;
@@ -63,7 +70,7 @@ export class RecordReader {
 
   constructor(
     private readonly manifest: Manifest,
-    private readonly dependencies: Pick<SessionDependencies, 'config' | 'records' | 'report'>,
+    private readonly dependencies: ReaderDependencies,
   ) {}
 
   /**

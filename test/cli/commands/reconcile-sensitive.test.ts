@@ -165,7 +165,7 @@ describe('canary values', () => {
     expect(all.check).toContain('not shown');
     expect(all['epoch.json']).toContain('leaves out 1 row');
     expect(all['reconciled.csv']).not.toContain('filtered');
-    expect(leaking(all)).toEqual(['breaks-unmasked.csv', 'reconciled.csv']);
+    expect(leaking(all)).toEqual(['breaks-unmasked.csv', 'differences.jsonl', 'reconciled.csv']);
     expect(leaking(filesIn('b/results/000000'))).toEqual(['reconciled.csv']);
   });
 });
