@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
+import { spawned } from '../cli/built.js';
 import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
 import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-server.js';
 
@@ -33,8 +34,28 @@ const file = (name: string, write: (path: string) => unknown): Fixture => ({
   },
 });
 
+/** Reconciles the files of four banks with the command line, and writes a receipt for one account. */
+const receipt: Fixture = {
+  async start(directory) {
+    const fields = { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } };
+    const schema = { name: 'accounts', version: 1, absence: 'abstain', key: ['account'], fields };
+    writeFileSync(join(directory, 'schema.json'), JSON.stringify(schema));
+    const files = ['north.csv', 'south.csv', 'east.csv', 'west.csv'];
+    for (const name of files) writeFileSync(join(directory, name), 'account,balance\n4711,12.50\n');
+    for (const command of [
+      ['reconcile', '--schema', 'schema.json', ...files],
+      ['receipt', 'out', '--key', '4711', '--out', '4711.json'],
+    ]) {
+      const { code, stderr } = spawned(directory, ...command);
+      if (code !== 0) throw new Error(stderr);
+    }
+    return {};
+  },
+};
+
 /** The fixtures, by the source file of the example. */
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
+  'src/protocol/seal/verify-documents.ts': receipt,
   'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
   'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
   'src/sources/readers/duckdb/open.ts': file('ledger.duckdb', (path) =>

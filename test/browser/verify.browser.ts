@@ -1,0 +1,43 @@
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { chromium } from 'playwright-core';
+import { afterAll, expect, it } from 'vitest';
+import { bundle, gzippedSize } from '../package/bundler.js';
+import { Installed } from '../package/installed.js';
+import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
+
+const project = new Installed();
+const browser = await chromium.launch({
+  executablePath: process.env.CHROMIUM!,
+  // Chromium's sandbox does not work as root, which is the usual user in containers.
+  chromiumSandbox: process.getuid?.() !== 0,
+});
+afterAll(async () => {
+  await browser.close();
+  project.remove();
+});
+
+it('a page verifies seals and receipts with concordat/verify, refuses forged ones, and fetches the rest on demand', async () => {
+  const site = join(project.directory, 'site');
+  mkdirSync(site);
+  await bundle(project, `export * from 'concordat/verify';`, site, { splitting: true });
+  const page = await browser.newPage();
+  const fetched: string[] = [];
+  // Every request is answered here, so nothing listens on this address.
+  await page.route('**/*', (route) => {
+    const file = new URL(route.request().url()).pathname.slice(1);
+    if (!file.endsWith('.js')) return route.fulfill({ contentType: 'text/html', body: '<!doctype html>' });
+    fetched.push(file);
+    return route.fulfill({ contentType: 'text/javascript', body: readFileSync(join(site, file)) });
+  });
+  await page.goto('http://localhost/');
+  async function expectJudged(cases: readonly AuditCase[]): Promise<void> {
+    const results = await page.evaluate(`import('/main.js').then(async (verify) => ${runningCases(cases)})`);
+    expect(results).toMatchObject(cases.map(({ expected }) => expected));
+  }
+
+  await expectJudged(await ordinaryCases());
+  expect(gzippedSize(site, fetched)).toBeLessThanOrEqual(90_000);
+  await expectJudged(await onDemandCases());
+  expect(fetched.at(-1)).toMatch(/^full-verifier/);
+});

@@ -1,0 +1,91 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
+import { type Bundle, bundle, gzippedSize } from './bundler.js';
+import { Installed } from './installed.js';
+
+/** The limits in bytes, gzipped. */
+const MAX_VERIFY_LOADED = 90_000;
+const MAX_VERIFY_IN_ONE_FILE = 150_000;
+const MAX_SHAMIR = 15_000;
+
+const TREE_BUILDER = /node_modules\/(merkletreejs|buffer)\//;
+
+const project = new Installed();
+afterAll(() => project.remove());
+
+/** A directory outside the project, so that a bundle finds no package at run time. */
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'concordat-bundle-'));
+  writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+/** Runs a program beside the bundle, and returns the JSON that it prints. */
+async function run(program: string): Promise<unknown> {
+  writeFileSync(join(directory, 'run.js'), program);
+  const { stdout } = await promisify(execFile)(process.execPath, ['run.js'], { cwd: directory });
+  return JSON.parse(stdout);
+}
+
+it.each(['', '/verify', '/crypto', '/protocol', '/replication', '/sim', '/sources'])(
+  'concordat%s bundles for a browser without configuration or warning, and loads',
+  async (subpath) => {
+    const { warnings, outputs } = await bundle(project, `export * from 'concordat${subpath}';`, directory);
+    expect(warnings).toEqual([]);
+    expect(outputs.get('main.js')!.imports).toEqual([]);
+    expect(await run(`console.log(Object.keys(await import('./main.js')).length);`)).toBeGreaterThan(0);
+  },
+);
+
+describe('concordat/verify', async () => {
+  const program = `export * from 'concordat/verify';`;
+  const ordinary = await ordinaryCases();
+  const onDemand = await onDemandCases();
+  const resultsOf = (cases: readonly AuditCase[]) =>
+    run(`import * as verify from './main.js';\nconsole.log(JSON.stringify(${runningCases(cases)}));`);
+  const expectedOf = (cases: readonly AuditCase[]) => cases.map(({ expected }) => expected);
+
+  /** Returns the files that every verification loads: the entry point, the seal's verifier, and their static imports. */
+  function alwaysLoaded({ outputs }: Bundle): Set<string> {
+    const files = new Set([...outputs.keys()].filter((file) => /^(main|verifier-\w+)\.js$/.test(file)));
+    for (const file of files)
+      for (const { kind, path } of outputs.get(file)!.imports)
+        if (kind === 'import-statement') files.add(path);
+    return files;
+  }
+
+  it('verifies an ordinary seal and a receipt with at most 90 kB, and skips nothing if the rest is missing', async () => {
+    const split = await bundle(project, program, directory, { splitting: true });
+    const loaded = alwaysLoaded(split);
+    expect(gzippedSize(directory, loaded)).toBeLessThanOrEqual(MAX_VERIFY_LOADED);
+    for (const file of split.outputs.keys()) if (!loaded.has(file)) rmSync(join(directory, file));
+    expect(await resultsOf(ordinary)).toMatchObject(expectedOf(ordinary));
+    expect(await resultsOf(onDemand)).toEqual(
+      onDemand.map(() => ({ failed: expect.stringContaining('full-verifier') })),
+    );
+  });
+
+  it('verifies everything from one file, and imports neither merkletreejs nor buffer', async () => {
+    const { inputs } = await bundle(project, program, directory);
+    expect(inputs.filter((file) => TREE_BUILDER.test(file))).toEqual([]);
+    expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_VERIFY_IN_ONE_FILE);
+    const cases = [...ordinary, ...onDemand];
+    expect(await resultsOf(cases)).toMatchObject(expectedOf(cases));
+  });
+});
+
+it('Shamir alone takes at most 15 kB, without merkletreejs or buffer', async () => {
+  const { outputs } = await bundle(project, `export { shamir } from 'concordat/crypto';`, directory);
+  expect(Object.keys(outputs.get('main.js')!.inputs).filter((file) => TREE_BUILDER.test(file))).toEqual([]);
+  expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_SHAMIR);
+  const combined = await run(`import { shamir } from './main.js';
+    const shares = shamir.split(Uint8Array.of(1, 2, 3), { shares: 5, threshold: 3 });
+    console.log(JSON.stringify([...shamir.combine(shares.slice(2))]));`);
+  expect(combined).toEqual([1, 2, 3]);
+});

@@ -1,0 +1,150 @@
+// Valid and forged documents for `concordat/verify`, as plain JSON. The same cases run from the sources, from bundles, on other
+// runtimes and in a browser.
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { trapdoorProof } from '../../../src/crypto/proofs/development-key.js';
+import { CHUNK_SIGNALS } from '../../../src/crypto/proofs/limits.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
+import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
+import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
+import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';
+import { type Fixture, Net } from '../fixtures/network.js';
+import { accusation } from '../fixtures/slice-evidence-fixture.js';
+import { dealers, honest, lying, notCodeword } from '../fixtures/slice-fixture.js';
+import { proving } from '../statistics/proving-fixture.js';
+
+/** A call of a function of `concordat/verify`. */
+export interface AuditCase {
+  readonly name: string;
+  readonly call: 'verifySeal' | 'verifyReceipt';
+  readonly manifest: object;
+  readonly document: object;
+  /** Part of the result, or `refused` with the code of the error. */
+  readonly expected: object;
+}
+
+/** Returns an issuer of receipts for a sealed epoch, with the signatures of all executors. */
+export function issuerOf(
+  { manifest, secrets, suite }: Pick<Fixture, 'manifest' | 'secrets' | 'suite'>,
+  { seal, outcome }: SealedOutput,
+): ReceiptIssuer {
+  const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
+  return new ReceiptIssuer({ manifest, seal, rows: outcome!.rows, tree: outcome!.tree! }, signatures, suite);
+}
+
+const firstEpoch = (fixture: Fixture): SealedOutput => new Net(fixture).start().run().output(0, 'sealed')[0]!;
+
+const caseMaker =
+  (call: AuditCase['call'], manifest: Manifest) =>
+  (name: string, document: object, expected: object): AuditCase => ({
+    name,
+    call,
+    manifest: manifestDocument(manifest),
+    document,
+    expected,
+  });
+
+/** Returns the cases that need no more than signatures and Merkle proofs. */
+export async function ordinaryCases(): Promise<AuditCase[]> {
+  const fixture = await dealers(4, 1, 'none');
+  const { manifest } = fixture;
+  const sealed = firstEpoch(fixture);
+  const { seal } = sealed;
+  const issuer = issuerOf(fixture, sealed);
+  const receipt = issuer.receipt(['9']);
+  const row = { id: '9', amount: '90', memo: 'payment 9' };
+  const resultRoot = toHex(seal.root);
+  const otherRoot = seal.root.with(0, seal.root[0]! ^ 1);
+  const sealCase = caseMaker('verifySeal', manifest);
+  const receiptCase = caseMaker('verifyReceipt', manifest);
+  return [
+    sealCase('a seal', sealDocument(manifest, seal), { epoch: 0, resultRoot, evidence: [] }),
+    sealCase('a seal with another root', sealDocument(manifest, { ...seal, root: otherRoot }), {
+      refused: 'SEAL_RESULT_INVALID',
+    }),
+    receiptCase('a receipt', receipt, { resultRoot, key: { id: '9' }, claim: { state: 'present', row } }),
+    receiptCase('a receipt of absence', issuer.receipt(['99'], { absence: true }), {
+      claim: { state: 'absent' },
+    }),
+    receiptCase(
+      'a receipt with another value',
+      { ...receipt, claim: { state: 'present', row: { ...row, amount: '91' } } },
+      { refused: 'RECEIPT_NOT_PROVEN' },
+    ),
+    receiptCase(
+      'a receipt that one bank signed',
+      {
+        ...receipt,
+        leaves: receipt.leaves.map((leaf) => ({ ...leaf, receipts: leaf.receipts.slice(0, 1) })),
+      },
+      { refused: 'RECEIPT_NOT_SIGNED' },
+    ),
+  ];
+}
+
+/** Returns the cases whose checks are loaded on demand: erasure decoding, Groth16 and OPRF transcripts. */
+export async function onDemandCases(): Promise<AuditCase[]> {
+  const dealing = await dealers(4, 1, 'none');
+  const badSlices = accusation(dealing, lying(dealing, notCodeword(dealing)));
+  const prover = await proving();
+  const signals = Array.from({ length: CHUNK_SIGNALS }, (_, i) => BigInt(i));
+  const proof = trapdoorProof(signals);
+  const signedClaim = (claimed: bigint[]): Evidence => {
+    const claim = { signals: claimed, proof };
+    return {
+      kind: 'false-proof',
+      accused: 1,
+      epoch: 0,
+      claim,
+      signature: prover.sign(1, claimStatement(0, claim)),
+    };
+  };
+  return [
+    ...evidenceCases(dealing, badSlices, accusation(dealing, honest(dealing))),
+    ...evidenceCases(prover, signedClaim(signals.with(1, 5n)), signedClaim(signals)),
+    ...(await transcriptCases()),
+  ];
+}
+
+/** Returns a seal with evidence against bank 1, and one whose evidence is well signed but shows no fault. */
+function evidenceCases(fixture: Fixture, justified: Evidence, unjustified: Evidence): AuditCase[] {
+  const { manifest } = fixture;
+  const { seal } = firstEpoch(fixture);
+  const { kind } = justified;
+  const sealCase = caseMaker('verifySeal', manifest);
+  const carrying = (evidence: Evidence) => sealDocument(manifest, { ...seal, evidence: [evidence] });
+  return [
+    sealCase(`a seal with ${kind}`, carrying(justified), { evidence: [{ accused: 'bank-1', kind }] }),
+    sealCase(`a seal with a false charge of ${kind}`, carrying(unjustified), {
+      refused: 'SEAL_EVIDENCE_INVALID',
+    }),
+  ];
+}
+
+async function transcriptCases(): Promise<AuditCase[]> {
+  const { suite, secrets, plain, under } = await createPrivateConsortium();
+  const { manifest, run, transcript } = under(5n);
+  const issuer = issuerOf({ manifest, secrets, suite }, run(['1111', '2222']).sealed[0]!);
+  const receipt = issuer.receipt(['99'], { absence: true, transcript: transcript(plain(99).keyDigest) });
+  const receiptCase = caseMaker('verifyReceipt', manifest);
+  return [
+    receiptCase('a private receipt of absence', receipt, { claim: { state: 'absent' } }),
+    receiptCase(
+      'a private receipt with the transcript of another key',
+      { ...receipt, key: ['1'] },
+      { refused: 'RECEIPT_NOT_PROVEN' },
+    ),
+  ];
+}
+
+/**
+ * Returns the source of an expression that runs cases where `verify` is the module `concordat/verify`. It evaluates to the list of
+ * their results.
+ */
+export const runningCases = (cases: readonly AuditCase[]): string =>
+  `await Promise.all(${JSON.stringify(cases)}.map(({ call, manifest, document }) =>
+    verify[call](manifest, document).catch((error) =>
+      verify.isConcordatError(error) ? { refused: error.code } : { failed: String(error) })))`;

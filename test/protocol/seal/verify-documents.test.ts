@@ -1,0 +1,194 @@
+import { ml_dsa44, ml_dsa65 } from '@noble/post-quantum/ml-dsa.js';
+import { describe, expect, it } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
+import * as root from '../../../src/index.js';
+import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import {
+  followReconfiguration,
+  RECONFIGURATION_FORMAT,
+} from '../../../src/protocol/reconfiguration/document.js';
+import {
+  encodeReconfiguration,
+  reconfigurationStatement,
+} from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { cosignaturesDocument, cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
+import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import type { Seal } from '../../../src/protocol/seal/seal.js';
+import * as verify from '../../../src/verify.js';
+import { consortium, type Fixture, Net } from '../fixtures/network.js';
+import { issuerOf, onDemandCases, ordinaryCases } from './audit-cases.js';
+
+const { verifyCosignedSeal, verifyReceipt, verifySeal } = verify;
+const refused = (error: { code: string }) => ({ refused: error.code });
+
+it('the root entry has the same verifySeal', () => {
+  expect(root.verifySeal).toBe(verifySeal);
+});
+
+it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
+  'judges $name, and answers in plain JSON',
+  async ({ call, manifest, document, expected }) => {
+    const result = await verify[call](manifest, document).catch(refused);
+    expect(result).toMatchObject(expected);
+    expect(JSON.parse(JSON.stringify(result))).toEqual(result);
+  },
+);
+
+const postQuantum = await loadPostQuantum('ml-dsa-65');
+
+/** Runs two epochs under a new manifest, which takes over from the first epoch of `previous`. */
+async function configuration(name: string, previous?: Configuration): Promise<Configuration> {
+  const fixture = await consortium(4, 1, { name, postQuantum, parameters: { statistics: 'none' } });
+  const { manifest, suite } = fixture;
+  const reconfiguration = previous && reconfigurationTo(fixture, previous, [0, 1, 2]);
+  const chain = previous
+    ? followReconfiguration({ ...previous, manifest: previous.fixture.manifest }, reconfiguration, suite)
+        .chain
+    : genesisChain(manifest);
+  const net = new Net(fixture);
+  for (const [index, secrets] of fixture.secrets.entries())
+    net.banks[index] = new Bank({ manifest, index, secrets, suite, chain });
+  const epochs = net.start().run().start().run().output(0, 'sealed');
+  const seals = epochs.map(({ seal }) => seal);
+  const receipts = epochs.map((sealed) => issuerOf(fixture, sealed).receipt(['9']));
+  return { fixture, chain, reconfiguration, seals, receipts };
+}
+
+interface Configuration {
+  readonly fixture: Fixture;
+  readonly chain: ReturnType<typeof genesisChain>;
+  readonly reconfiguration: object | undefined;
+  /** The seals of the first epoch, and of the second, in which the next manifest is already in force. */
+  readonly seals: readonly Seal[];
+  readonly receipts: readonly object[];
+}
+
+function reconfigurationTo(
+  { manifest: successor }: Fixture,
+  previous: Configuration,
+  signers: number[],
+): object {
+  const { manifest, sign } = previous.fixture;
+  const epoch = previous.chain.epoch + 1;
+  const signatures = signers.map((bank) => ({
+    bank,
+    signature: sign(bank, reconfigurationStatement(epoch, successor)),
+  }));
+  const encoded = encodeReconfiguration({ predecessor: manifest.consortiumId, epoch, successor, signatures });
+  return { format: RECONFIGURATION_FORMAT, version: 1, succession: toHex(encoded), seal: sealOf(previous) };
+}
+
+function sealOf({ fixture, seals }: Configuration, index = 0): object {
+  return sealDocument(fixture.manifest, seals[index]!);
+}
+
+const first = await configuration('first');
+const second = await configuration('second', first);
+const third = await configuration('third', second);
+const genesis = manifestDocument(first.fixture.manifest);
+
+describe('with reconfigurations', () => {
+  const options = { reconfigurations: [third.reconfiguration, second.reconfiguration] };
+
+  it('verifies the seals and receipts of every manifest against the first, and the seals link up', async () => {
+    let parent = genesis.consortiumId;
+    for (const [epoch, each] of [first, second, third].entries()) {
+      const seal = await verifySeal(genesis, sealOf(each), options);
+      expect(seal).toMatchObject({ epoch, parent });
+      expect(await verifyReceipt(genesis, each.receipts[0], options)).toMatchObject({
+        resultRoot: seal.resultRoot,
+      });
+      parent = seal.next;
+    }
+  });
+
+  it('refuses what a retired manifest signed later', async () => {
+    expect(await verifySeal(genesis, sealOf(first, 1))).toMatchObject({ epoch: 1 });
+    await expect(verifySeal(genesis, sealOf(first, 1), options)).rejects.toMatchObject({
+      code: 'SEAL_WRONG_CONSORTIUM',
+    });
+    await expect(verifyReceipt(genesis, first.receipts[1], options)).rejects.toMatchObject({
+      code: 'RECEIPT_WRONG_CONSORTIUM',
+    });
+    const backdated = { ...sealOf(first, 1), epoch: 0 };
+    await expect(verifySeal(genesis, backdated, options)).rejects.toMatchObject({
+      code: 'DOCUMENT_SUMMARY_MISMATCH',
+    });
+  });
+
+  it.each([
+    ['none', [], 'SEAL_WRONG_CONSORTIUM'],
+    ['a gap', [third.reconfiguration], 'SEAL_WRONG_CONSORTIUM'],
+    ['too few signatures', [reconfigurationTo(second.fixture, first, [0, 1])], 'RECONFIGURATION_TOO_FEW'],
+    ['another document', [genesis], 'DOCUMENT_MALFORMED'],
+    ['null', [null], 'DOCUMENT_MALFORMED'],
+  ])('refuses a successor’s seal, given %s', async (_, reconfigurations, code) => {
+    await expect(verifySeal(genesis, sealOf(second), { reconfigurations })).rejects.toMatchObject({ code });
+  });
+
+  it('refuses a misspelt option', async () => {
+    const misspelt = { successors: options.reconfigurations } as never;
+    await expect(verifySeal(genesis, sealOf(first, 1), misspelt)).rejects.toMatchObject({
+      code: 'ARGUMENT_WRONG_TYPE',
+    });
+  });
+});
+
+describe('a co-signed seal', () => {
+  function cosignaturesOf({ fixture, seals }: Configuration, banks: number[]): object {
+    const cosigned = {
+      manifest: fixture.manifest,
+      seal: seals[0]!,
+      genesisId: first.fixture.manifest.consortiumId,
+    };
+    const signatures = banks.map((bank) => {
+      const { secretKey } = postQuantum.keygen(postQuantumSeed(fixture.secrets[bank]!, postQuantum.name));
+      return [bank, postQuantum.sign(secretKey, cosignedDigest(cosigned))] as const;
+    });
+    return cosignaturesDocument(cosigned, new Map(signatures));
+  }
+  const options = { cosignatures: cosignaturesOf(first, [0, 2]), scheme: ml_dsa65 };
+
+  it('verifies with f + 1 co-signatures, also after a reconfiguration', async () => {
+    const cosignatures = { scheme: 'ml-dsa-65', signers: ['bank-0', 'bank-2'], wanted: 2 };
+    expect(await verifyCosignedSeal(genesis, sealOf(first), options)).toMatchObject({
+      epoch: 0,
+      cosignatures,
+    });
+    const later = {
+      ...options,
+      cosignatures: cosignaturesOf(second, [0, 2]),
+      reconfigurations: [second.reconfiguration],
+    };
+    expect(await verifyCosignedSeal(genesis, sealOf(second), later)).toMatchObject({
+      epoch: 1,
+      cosignatures,
+    });
+  });
+
+  it.each([
+    ['f co-signatures', { cosignatures: cosignaturesOf(first, [0]) }, 'COSIGNATURES_TOO_FEW'],
+    [
+      'those of another seal',
+      { cosignatures: { ...cosignaturesOf(second, [0, 2]), epoch: 0 } },
+      'COSIGNATURE_INVALID',
+    ],
+    ['none', { cosignatures: undefined }, 'COSIGNATURES_MISMATCH'],
+    ['another scheme', { scheme: ml_dsa44 }, 'ARGUMENT_WRONG_TYPE'],
+  ])('is refused with %s', async (_, change, code) => {
+    await expect(verifyCosignedSeal(genesis, sealOf(first), { ...options, ...change })).rejects.toMatchObject(
+      { code },
+    );
+  });
+
+  it('is refused if its classical signature is invalid', async () => {
+    const [seal, other] = first.seals;
+    const forged = sealDocument(first.fixture.manifest, { ...seal!, signature: other!.signature });
+    await expect(verifyCosignedSeal(genesis, forged, options)).rejects.toMatchObject({
+      code: 'SEAL_RESULT_INVALID',
+    });
+  });
+});
