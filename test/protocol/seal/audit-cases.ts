@@ -55,7 +55,7 @@ export async function ordinaryCases(): Promise<AuditCase[]> {
   const { seal } = sealed;
   const issuer = issuerOf(fixture, sealed);
   const receipt = issuer.receipt(['9']);
-  const row = { id: '9', amount: '90', memo: 'payment 9' };
+  const row = { id: '9', amount: '90', note: 'payment 9' };
   const resultRoot = toHex(seal.root);
   const otherRoot = seal.root.with(0, seal.root[0]! ^ 1);
   const sealCase = caseMaker('verifySeal', manifest);

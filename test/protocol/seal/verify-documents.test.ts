@@ -31,7 +31,7 @@ it('the root entry has the same verifySeal', () => {
 it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
   'judges $name, and answers in plain JSON',
   async ({ call, manifest, document, expected }) => {
-    const result = await verify[call](manifest, document).catch(refused);
+    const result = await { verifySeal, verifyReceipt }[call](manifest, document).catch(refused);
     expect(result).toMatchObject(expected);
     expect(JSON.parse(JSON.stringify(result))).toEqual(result);
   },
