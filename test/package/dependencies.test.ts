@@ -35,15 +35,15 @@ describe('docs/dependencies.md', () => {
     for (const { why } of told) expect(why.length).toBeGreaterThan(20);
   });
 
-  it('counts them: fifteen, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(15);
+  it('counts them: seventeen, one optional, and what comes with them', () => {
+    expect(Object.keys(PACKAGE.dependencies).length).toBe(17);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     expect(text).toContain(
-      'Fifteen packages are asked for directly, one more is optional, and 23 come with them.',
+      'Seventeen packages are asked for directly, one more is optional, and 25 come with them.',
     );
     const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
     const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 16 + 1).toBe(23);
+    expect(runtimePackages().size - platforms.length - 18 + 1).toBe(25);
     expect(nested).toEqual([
       'node_modules/micro-packed/node_modules/@scure/base',
       'node_modules/string-width/node_modules/strip-ansi',
@@ -73,7 +73,7 @@ describe('docs/dependencies.md', () => {
       const { license } = JSON.parse(readFileSync(join(ROOT, place, 'package.json'), 'utf8')) as {
         license: string | { type: string };
       };
-      expect(['MIT', 'ISC', 'Apache-2.0'], place).toContain(
+      expect(['MIT', 'ISC', 'BSD-3-Clause', 'Apache-2.0'], place).toContain(
         typeof license === 'string' ? license : license.type,
       );
       expect(hasInstallScript, place).toBeUndefined();
