@@ -76,6 +76,8 @@ export const GLOBALS = `
 declare const console: { log(...what: unknown[]): void };
 interface AbortSignal { readonly aborted: boolean }
 declare const AbortSignal: { timeout(ms: number): AbortSignal };
+declare class TextEncoder { encode(text: string): Uint8Array }
+declare class TextDecoder { decode(bytes: Uint8Array): string }
 declare const crypto: { getRandomValues<T extends Uint8Array>(into: T): T };
 `;
 
