@@ -1,8 +1,12 @@
 // The files and servers that some examples in docstrings take for granted.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { manifestDocument } from '../../src/protocol/seal/documents.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { spawned } from '../cli/built.js';
+import { EmbeddedWorld } from '../node/bank/embedded-world.js';
+import { BANKS, founded, KEYS } from '../node/service/world.js';
 import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
 import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-server.js';
 
@@ -53,8 +57,38 @@ const receipt: Fixture = {
   },
 };
 
+/** Gives the example the folder `bank` of one member, and runs the three others, which request an epoch. */
+const consortium: Fixture = {
+  async start(directory) {
+    const schema = defineSchema({
+      name: 'accounts',
+      version: 1,
+      absence: 'abstain',
+      key: ['account'],
+      fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+    });
+    const manifest = manifestDocument(founded(KEYS, schema));
+    const world = new EmbeddedWorld();
+    await world.configure();
+    for (const bank of BANKS) world.write(`${bank}/manifest.json`, manifest);
+    // The first start creates a bank's write-ahead log, as `concordat node init` does.
+    await world.open(BANKS, { records: () => [{ account: 1, balance: '12.50' }] });
+    await world.bank('a').close();
+    cpSync(world.at('a'), join(directory, 'bank'), { recursive: true });
+    cpSync(world.at('password'), join(directory, 'password'));
+    for (const bank of BANKS.slice(1)) await world.bank(bank).requestEpoch();
+    return {
+      async stop() {
+        await world.closeAll();
+        world.remove();
+      },
+    };
+  },
+};
+
 /** The fixtures, by the source file of the example. */
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
+  'src/node/bank/open-bank.ts': consortium,
   'src/protocol/seal/verify-documents.ts': receipt,
   'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
   'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),

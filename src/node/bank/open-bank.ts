@@ -19,14 +19,18 @@ import type { BankHandle, OpenBankOptions } from './types.js';
  * ```ts
  * import { openBank } from 'concordat/node';
  *
- * export async function serve(config: string, signal: AbortSignal) {
- *   const bank = await openBank({ config, records: () => [{ account: 1, balance: '12.50' }] });
- *   signal.addEventListener('abort', () => bank.close());
- *   for await (const { epoch, rows } of bank.results()) console.log(epoch, rows);
+ * // `concordat node init` has made this bank's folder. The three other banks are running, and hold 12.50.
+ * const bank = await openBank({
+ *   config: 'bank/node.json',
+ *   records: () => [{ account: 1, balance: '99.00' }],
+ * });
+ * await bank.requestEpoch();
+ * for await (const { rows, breaks } of bank.results()) {
+ *   console.log(rows); // [ { account: 1n, balance: '12.50' } ]
+ *   console.log(breaks?.length); // 1
+ *   break; // A service would go on, and get each later epoch.
  * }
- *
- * const refused = await serve('missing/node.json', AbortSignal.timeout(60_000)).catch((error) => error);
- * console.log(refused.code); // INPUT_UNREADABLE
+ * await bank.close();
  * ```
  * @category Running a bank
  * @stable
