@@ -1,7 +1,5 @@
 /**
- * Concordat: Byzantine fault-tolerant data reconciliation for consortia of banks.
- *
- * This entry point defines schemas, builds datasets, reconciles them in one process, and verifies seals. It runs in
+ * Defines schemas, builds datasets, reconciles them in one process, and verifies seals. This entry point runs in
  * Node.js, Deno, Bun and browsers. To run a real bank in a service, use `openBank` of `concordat/node`.
  *
  * @categoryDescription Schemas and rows

@@ -1,5 +1,5 @@
 /**
- * The simulator. It runs the real protocol on a deterministic network under Byzantine adversaries, checks the
+ * The simulator runs the real protocol on a deterministic network under Byzantine adversaries, checks the
  * guarantees, and compares the traffic with naive broadcast. Start with `simulate`.
  *
  * @module concordat/sim

@@ -13,16 +13,6 @@ const UNEXPORTED_SUMMARY =
   'The public signatures mention these declarations, but no entry point exports them, so they cannot be imported. ' +
   'TypeScript infers them. To name one, index a public type, as in `Options["field"]` or `Parameters<typeof f>[0]`.';
 
-/** The order within a category: what a program calls comes before the types that it passes. */
-const KIND_ORDER = [
-  ReflectionKind.Namespace,
-  ReflectionKind.Function,
-  ReflectionKind.Class,
-  ReflectionKind.Variable,
-  ReflectionKind.Interface,
-  ReflectionKind.TypeAlias,
-];
-
 export async function load(app) {
   const { readSurfaces, unexportedBehind } = await importTypeScript(join(ROOT, 'tools/api/surface.ts'));
   const unexported = unexportedBehind(readSurfaces(ROOT).flatMap(({ exports }) => [...exports.values()]));
@@ -32,7 +22,11 @@ export async function load(app) {
     for (const reference of project.getReflectionsByKind(ReflectionKind.Reference)) copyCategory(reference);
   });
   // This runs after TypeDoc has made the categories, which it does with the priority -200.
-  app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => arrangeCategories(project), -300);
+  app.converter.on(
+    Converter.EVENT_RESOLVE_END,
+    ({ project }) => arrangeCategories(project, app.options.getValue('kindSortOrder')),
+    -300,
+  );
 }
 
 /** Returns the declaration that a re-export stands for, or the reflection itself. */
@@ -77,16 +71,17 @@ function copyCategory(reference) {
   );
 }
 
-function arrangeCategories(project) {
+/** Sorts the categories, and puts the names with examples first in each. A re-export is sorted like its target. */
+function arrangeCategories(project, kindOrder) {
+  const kindRank = (reflection) => kindOrder.indexOf(ReflectionKind[targetOf(reflection).kind]);
   const modules = project.getReflectionsByKind(ReflectionKind.SomeModule);
   const described = modules.flatMap(({ categories = [] }) => categories).filter((one) => one.description);
-  for (const { categories = [], groups = [], comment } of modules) {
+  for (const { categories = [], comment } of modules) {
     const titles = (comment?.getTags('@categoryDescription') ?? []).map(
       ({ content }) => Comment.splitPartsToHeaderAndBody(content).header,
     );
     const position = ({ title }) => (titles.includes(title) ? titles.indexOf(title) : titles.length);
     categories.sort((a, b) => position(a) - position(b));
-    groups.sort((a, b) => kindRank(a.children[0]) - kindRank(b.children[0]));
     for (const category of categories) {
       // A re-exported name may bring its category from another entry point.
       category.description ??= described.find(({ title }) => title === category.title)?.description;
@@ -94,8 +89,6 @@ function arrangeCategories(project) {
     }
   }
 }
-
-const kindRank = (reflection) => KIND_ORDER.indexOf(targetOf(reflection).kind);
 
 const hasExample = (reflection) =>
   commentsOf(targetOf(reflection)).some((comment) => comment.getTag('@example') !== undefined);

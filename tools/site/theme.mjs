@@ -84,6 +84,13 @@ export function load(app) {
   );
 
   renderer.hooks.on('content.end', ({ page, urlTo }) => {
+    if (page.url !== 'modules.html') return undefined;
+    const { document } = order.find(({ name }) => name === 'docs/stability');
+    const link = element('a', { href: urlTo(document) }, 'stable or experimental');
+    return element('p', null, 'Each module is an import path. Every name in it is marked as ', link, '.');
+  });
+
+  renderer.hooks.on('content.end', ({ page, urlTo }) => {
     const at = order.findIndex(({ document }) => document === page.model);
     const to = (entry, words) =>
       entry?.document && element('a', { href: urlTo(entry.document) }, `${words}: ${entry.title}`);
