@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
 /** The public types of `openBank`. */
 
 import type { CustomRules } from '../../data/outcome/host-rules.js';
