@@ -53,7 +53,7 @@ describe('concordat/verify', async () => {
 
   /** Returns the files that every verification loads: the entry point, the seal's verifier, and their static imports. */
   function alwaysLoaded({ outputs }: Bundle): Set<string> {
-    const files = new Set([...outputs.keys()].filter((file) => /^(main|verifier-\w+)\.js$/.test(file)));
+    const files = new Set([...outputs.keys()].filter((file) => /^(main|seal-verifier-\w+)\.js$/.test(file)));
     for (const file of files)
       for (const { kind, path } of outputs.get(file)!.imports)
         if (kind === 'import-statement') files.add(path);

@@ -8,8 +8,7 @@ import { expectList, expectObject, wrongType } from '../../crypto/encoding/argum
 import { identity } from '../../crypto/keys/identity.js';
 import type { Manifest } from '../config/manifest.js';
 import type { SignatureSuite } from '../signing/suite.js';
-import { readManifest, readSeal } from './documents.js';
-import { checkSealWith, type Seal, type VerifiedSeal } from './seal.js';
+import { readManifest } from './documents.js';
 
 /**
  * The options for verifying a seal or a receipt.
@@ -27,7 +26,7 @@ export interface VerifyOptions {
 }
 
 /** The manifests against which a document is verified. */
-interface Manifests {
+export interface Manifests {
   readonly suite: SignatureSuite;
   /** The manifest that the caller gave. */
   readonly trusted: Manifest;
@@ -62,19 +61,4 @@ export async function manifestsFor(
   const { epoch } = (document ?? {}) as { epoch?: unknown };
   const inForce = full.manifestInForce(trusted, documents, typeof epoch === 'number' ? epoch : 0, full.suite);
   return { suite, trusted, inForce };
-}
-
-/** Verifies a seal document, and returns its contents together with the decoded seal and its manifests. */
-export async function verifySealDocument(
-  manifest: unknown,
-  document: unknown,
-  options: VerifyOptions,
-): Promise<Manifests & { readonly seal: Seal; readonly verified: VerifiedSeal }> {
-  const manifests = await manifestsFor(manifest, document, options);
-  const { inForce, suite } = manifests;
-  const seal = readSeal(document, inForce);
-  if (seal.evidence.length === 0)
-    return { ...manifests, seal, verified: checkSealWith(inForce, seal, suite, null) };
-  const full = await loadFullVerifier();
-  return { ...manifests, seal, verified: full.checkSeal(inForce, seal, full.suite) };
 }

@@ -6,7 +6,7 @@ import { readManifest } from './documents.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';
 import type { VerifiedSeal } from './seal.js';
-import { loadFullVerifier, manifestsFor, type VerifyOptions, verifySealDocument } from './verifier.js';
+import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.js';
 
 /**
  * Verifies a receipt against a manifest, offline. A receipt proves what a sealed result says about one key. It has Merkle proofs
@@ -69,6 +69,7 @@ export async function verifyCosignedSeal(
   options: VerifyOptions & { readonly cosignatures: unknown; readonly scheme: PostQuantumImplementation },
 ): Promise<VerifiedSeal & { readonly cosignatures: VerifiedCosignatures }> {
   const { cosignatures, scheme, ...others } = expectObject(options, 'options');
+  const { verifySealDocument } = await import('./seal-verifier.js');
   const checked = await verifySealDocument(manifest, seal, others);
   const { checkCosignaturesWith } = await loadFullVerifier();
   const cosigned = { manifest: checked.inForce, trusted: checked.trusted, seal: checked.seal };

@@ -44,6 +44,6 @@ export async function verifySeal(
   options: VerifyOptions = {},
 ): Promise<VerifiedSeal> {
   // The cryptography is loaded on first use, which keeps `import 'concordat'` fast.
-  const { verifySealDocument } = await import('./verifier.js');
+  const { verifySealDocument } = await import('./seal-verifier.js');
   return (await verifySealDocument(manifest, seal, options)).verified;
 }
