@@ -4,20 +4,12 @@ import { createTestConsortium } from 'concordat/sim';
 export const names = ['east', 'north', 'south', 'west'];
 
 /**
- * Returns each member's name, keys and own copy of the manifest. This is a dry run. In production every member
+ * Returns a member's name, its keys and its own copy of the manifest. This is a dry run. In production every member
  * generates its own keys: see docs/guides/first-consortium.md.
  */
-export function createMembers(banks = names) {
-  return Promise.all(
-    banks.map(async (bank, i) => {
-      const { manifest, secrets } = await createTestConsortium({
-        banks,
-        parameters: { delta: 300 },
-        seed: 1,
-      });
-      return { manifest, bank, secrets: secrets[i] };
-    }),
-  );
+export async function createMember(bank, banks = names) {
+  const { manifest, secrets } = await createTestConsortium({ banks, parameters: { delta: 300 }, seed: 1 });
+  return { manifest, bank, secrets: secrets[banks.indexOf(bank)] };
 }
 
 export const pay = (from, to, amount) => ({

@@ -2,11 +2,11 @@
 // appears only in the audit log. Run after `npm run build`.
 import { localTransport, openReplica } from 'concordat/node';
 import { MemoryStore, verifyAuditLog } from 'concordat/replication';
-import { createMembers, names, pay, until } from './common.mjs';
+import { createMember, names, pay, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
 
 const transport = localTransport(); // in production: `tlsTransport({ listen, peers })`
-const members = await createMembers();
+const members = await Promise.all(names.map((bank) => createMember(bank)));
 const banks = await Promise.all(
   members.map(({ manifest, bank, secrets }) => {
     const store = new MemoryStore(); // in production: `await SqliteStore.open(file)` from concordat/sqlite

@@ -2,27 +2,33 @@
 // himself in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
 import { localTransport, openReplica } from 'concordat/node';
 import { MemoryStore } from 'concordat/replication';
-import { createMembers, names, pay, until } from './common.mjs';
+import { createMember, names, pay, until } from './common.mjs';
 import { balance, machine } from './machine.mjs';
+
+const victimOf = (leader) => (leader + 2) % 4;
+
+// For each possible leader, the thief prepares a manifest that has this leader's keys in the victim's place.
+const impostors = await Promise.all(
+  names.map((bank, i) => createMember(bank, names.with(victimOf(i), bank).with(i, names[victimOf(i)]))),
+);
 
 for (const engine of ['linear', 'pbft', 'raft']) {
   const network = localTransport();
   const open = (member) =>
     openReplica({ transport: network, ...member, engine, machine, store: new MemoryStore() });
-  const members = await createMembers();
+  const members = await Promise.all(names.map((bank) => createMember(bank)));
   const processors = await Promise.all(members.map(open));
   await until(() => processors.some(({ status }) => status.role === 'leader'));
   const leader = processors.findIndex(({ status }) => status.role === 'leader');
   const platform = processors[(leader + 1) % 4];
-  const victim = (leader + 2) % 4;
+  const victim = victimOf(leader);
 
   // In the leader's memory, the thief overwrites the victim's public key with the leader's own.
   const { manifest } = members[leader];
   manifest.banks[victim].identity.set(manifest.banks[leader].identity);
 
-  // He runs a replica with the leader's keys in the victim's place, and hands the leader a forged payment.
-  const swapped = names.with(victim, names[leader]).with(leader, names[victim]);
-  const impostor = (await createMembers(swapped))[victim];
+  // He poses as the victim, and hands the leader a forged payment.
+  const impostor = impostors[leader];
   impostor.manifest.consortiumId.set(manifest.consortiumId);
   const toLeader = (membership) => ({
     start() {},

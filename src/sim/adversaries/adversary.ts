@@ -3,7 +3,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { BLS_STATEMENTS } from '../../protocol/evidence/signed-statement.js';
@@ -238,6 +238,26 @@ export function defineAdversary(adversary: Adversary): Adversary {
   if (!HOOKS.some((hook) => adversary[hook]))
     invalidAdversary('it has none of `attack`, `records` and `accepts`');
   return Object.freeze({ ...adversary });
+}
+
+/** @throws `ADVERSARY_INVALID` unless the result of an `attack` hook is a list of messages */
+export function checkedSends(
+  { name }: Adversary,
+  sends: readonly AdversarialSend[],
+): readonly AdversarialSend[] {
+  const isSend = (send: AdversarialSend) => Number.isInteger(send?.to) && send.bytes instanceof Uint8Array;
+  if (!Array.isArray(sends) || !sends.every(isSend))
+    invalidAdversary(
+      `\`attack\` of "${name}" must return a list of { to, bytes }, where \`to\` is a bank's index`,
+    );
+  return sends;
+}
+
+/** @throws `ADVERSARY_INVALID` unless the result of a `records` hook is a dataset */
+export function checkedRecords({ name }: Adversary, dataset: Dataset): Dataset {
+  if (!(dataset instanceof Dataset))
+    invalidAdversary(`\`records\` of "${name}" must return a Dataset; Dataset.fromObjects creates one`);
+  return dataset;
 }
 
 /** @internal Creates the functions of an {@link AttackContext} that encode, decode and sign. */

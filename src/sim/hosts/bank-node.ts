@@ -7,7 +7,13 @@ import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
-import type { AdversarialSend, Adversary, AttackContext, ByzantineCore } from '../adversaries/adversary.js';
+import {
+  type AdversarialSend,
+  type Adversary,
+  type AttackContext,
+  type ByzantineCore,
+  checkedSends,
+} from '../adversaries/adversary.js';
 import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
@@ -261,10 +267,11 @@ export class BankNode extends Host {
     const { adversary } = this.options;
     if (!adversary?.attack || !context) return effects.send;
     if (adversary.trigger && !adversary.trigger(context)) return effects.send;
-    return adversary.attack(
+    const sends = adversary.attack(
       effects.send.map((send) => unabridged(send, context, effects)),
       context,
     );
+    return checkedSends(adversary, sends);
   }
 }
 

@@ -27,7 +27,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
-import { createAttackTools } from '../adversaries/adversary.js';
+import { checkedRecords, createAttackTools } from '../adversaries/adversary.js';
 import type { PrivacyFacts } from '../invariants/facts.js';
 import { InvariantChecker } from '../invariants/invariant-checker.js';
 import { createMessageReader } from '../network/message-reader.js';
@@ -348,7 +348,7 @@ export class SimulatedConsortium {
       const adversary = adversaries.get(index);
       if (!adversary?.records) return dataset;
       const random = this.#random.fork(`records/${this.#epoch}/${index}`);
-      return adversary.records(dataset, {
+      const altered = adversary.records(dataset, {
         index,
         accomplices: [...adversaries.keys()],
         random,
@@ -357,6 +357,7 @@ export class SimulatedConsortium {
         ...(this.consortium.manifest.proofs && { requiresProofs: true }),
         ...(this.#oprfRounds && { isPrivate: true }),
       });
+      return checkedRecords(adversary, altered);
     });
   }
 

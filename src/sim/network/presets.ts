@@ -1,3 +1,4 @@
+import { choiceOption, expectKnownOptions } from '../../data/option-error.js';
 import {
   type Instability,
   type NetworkModel,
@@ -66,7 +67,7 @@ const LOSSES_IN_DELTA = 3;
  * @param options.latencyMs the maximum one-way latency before jitter, a whole number from 0 to 60,000.
  * The default is 50 ms, or 120 ms for `wan`.
  * @param options.banks the number of banks
- * @throws `NETWORK_INVALID`
+ * @throws `OPTION_INVALID`, `NETWORK_INVALID`
  * @category Networks
  * @stable
  */
@@ -74,6 +75,8 @@ export function networkPreset(
   name: NetworkPreset,
   options: { readonly latencyMs?: number; readonly banks: number },
 ): NetworkModel {
+  choiceOption('name', name, NETWORK_PRESETS);
+  expectKnownOptions(options, { latencyMs: true, banks: true });
   const latencyMs = options.latencyMs ?? DEFAULT_LATENCY_MS[name];
   if (!Number.isInteger(latencyMs) || latencyMs < 0 || latencyMs > MAX_LATENCY_MS)
     networkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);

@@ -74,6 +74,8 @@ export function networkOf(
       (member) => network[member as keyof NetworkModel] === undefined,
     );
     if (missing) optionError('network', `lacks ${missing}; start from a model of networkPreset`);
+    for (const list of ['regionsMs', 'partitions'] as const)
+      if (!Array.isArray(network[list])) optionError('network', `has ${list} that is not a list`);
     return network;
   }
   const preset = choiceOption('network', network, NETWORK_PRESETS);

@@ -92,6 +92,14 @@ describe('a custom adversary', () => {
     expectTypeOf<ProtocolMessageType>().toEqualTypeOf<MessageType>();
   });
 
+  it.each([{ attack: () => undefined }, { attack: () => [{ to: 'a' }] }, { records: () => [] }])(
+    'is told if a hook returns the wrong thing: %o',
+    async (hook) => {
+      const run = simulate({ ...own, adversaries: { a: { name: 'mine', ...hook } as never } });
+      expect(await refusal(run)).toMatch(/^ADVERSARY_INVALID .* of "mine" must return/);
+    },
+  );
+
   it('signs an unchanged message as the bank did, and sees what it receives', async () => {
     const signed = new Set<string>();
     const wrong: string[] = [];
