@@ -2,10 +2,10 @@
 import type { Declaration, Surface } from './surface.js';
 
 /** The most names that the root entry point may export. */
-export const MAX_ROOT_NAMES = 30;
+const MAX_ROOT_NAMES = 30;
 
 /** The most names in all. The project's budget is 450, of which 50 are reserved for features to come. */
-export const MAX_NAMES = 400;
+const MAX_NAMES = 400;
 
 /** The main names of each subpath, which need an example. In the root, every function and class needs one. */
 const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
@@ -32,7 +32,7 @@ export const publicDeclarations = (surfaces: readonly Surface[]): Set<Declaratio
   new Set(surfaces.flatMap(({ exports }) => [...exports.values()]));
 
 /** Returns the stability tags of a declaration, without repetitions. */
-export const stabilityOf = ({ docstring }: Declaration): string[] => [
+const stabilityOf = ({ docstring }: Declaration): string[] => [
   ...new Set(docstring.match(/(?<=^|\s)@(stable|experimental)\b/g)),
 ];
 

@@ -52,7 +52,7 @@ export function entryPoints(root: string): EntryPoint[] {
 }
 
 /** Returns the path of the source file from which a declaration file was built, relative to `root`. */
-export const sourceOf = (root: string, types: string): string =>
+const sourceOf = (root: string, types: string): string =>
   relative(root, types)
     .replaceAll(sep, '/')
     .replace(/^dist\/(.+)\.d\.ts$/, 'src/$1.ts');
