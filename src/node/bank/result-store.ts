@@ -7,6 +7,7 @@ import { isRowObject, readField, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer, sealedTree } from '../../protocol/seal/receipts/issuer.js';
@@ -48,12 +49,14 @@ export class ResultStore {
     const epoch = wanted ?? this.#epochs()[0];
     if (epoch === undefined || !this.#has(epoch)) return null;
     const { manifest, seal, state } = this.#readSeal(epoch);
+    const folder = epochFolder(this.#folder, epoch);
+    // The rows are checked against the seal's root, which shows nothing unless the banks signed that root.
+    asInput(join(folder, 'seal.json'), () => checkSeal(manifest, seal, this.setup.suite));
     const sealed = { epoch, seal: sealDocument(manifest, seal), manifest: manifestDocument(manifest) };
     if (state !== 'complete')
       return { ...sealed, state, rows: null, partialRows: null, breaks: null, explanations: null };
     const { schema } = manifest;
     expectSchema(this.schema, manifest, epoch);
-    const folder = epochFolder(this.#folder, epoch);
     const result = this.#readRows(epoch, manifest);
     asInput(folder, () => sealedTree({ manifest, seal, ...result }));
     const records = result.rows.map(({ values }) => values);

@@ -79,7 +79,10 @@ interface SealedEpoch {
 
 /** An epoch whose sealed rows this bank has. */
 interface CompleteEpoch<S extends Schema> extends SealedEpoch, ReconciledTable<S> {
-  /** The bank has the rows, and they were checked against the seal's root when they were read. */
+  /**
+   * The bank has the rows. The seal was verified, and the rows checked against its root, when they were read.
+   * The seal does not cover `breaks` and `explanations`, which are this bank's own account.
+   */
   readonly state: 'complete';
   /**
    * Whether `breaks` and `explanations` were stored without sensitive values, as they are unless the configuration
@@ -170,7 +173,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    *
    * The iteration ends when the bank has closed. If the bank fails, it yields the remaining results and then
    * throws the bank's error.
-   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a result was altered
+   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a seal or its rows were altered
    */
   results(options?: {
     readonly after?: number | undefined;

@@ -25,7 +25,7 @@ import { serveSigner } from '../../../src/node/signer/serve.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
 import { build, ROOT } from '../../cli/built.js';
@@ -342,6 +342,19 @@ describe('the results', () => {
     await expect(world.result('a', 2)).rejects.toThrow(/not the result of epoch 2/);
     world.write('a/results/000001/differences.jsonl', '');
     await expect(world.result('a', 1)).rejects.toThrow(/differences.jsonl: it is truncated/);
+  });
+
+  it('are refused if the signatures of their seal do not verify', async () => {
+    await world.configure();
+    await world.open(BANKS);
+    const [result] = await world.seal(0);
+    const seal = readSeal(result!.seal, MANIFEST);
+    const forged = { ...seal, totals: { ...seal.totals, disputed: 7 } };
+    world.write('a/results/000000/seal.json', sealDocument(MANIFEST, forged));
+    await expect(world.result('a', 0)).rejects.toMatchObject({
+      code: 'INPUT_UNREADABLE',
+      cause: { code: 'SEAL_RESULT_INVALID' },
+    });
   });
 
   it('keep the types of values, and show sensitive values in breaks only if the bank keeps them', async () => {
