@@ -24,6 +24,8 @@ interface End {
 interface Route {
   readonly dialer: End;
   readonly acceptor: End;
+  /** The bank that the dialer expects at the address. */
+  readonly expected: string;
   readonly relay: PipeRelay | null;
   id: Uint8Array;
   isBlocked: boolean;
@@ -127,24 +129,24 @@ export class PipeNetwork implements TestNetwork {
       if (packet.type === 'accept') socket.write(EMPTY);
       else if (packet.type === 'close') socket.destroyed = true;
     };
-    this.#dial({ id }, { mailbox: null, deliver }, address);
+    this.#dial({ id, to: acceptor.mailbox!.bank }, { mailbox: null, deliver }, address);
     acceptor.deliver({ type: 'open', id, from: 'd', to: acceptor.mailbox!.bank });
     return socket;
   }
 
   /** Routes a connection to an address. Without an address, the request is lost. */
-  #dial({ id }: { id: Uint8Array }, dialer: End, address: string | null | undefined): void {
+  #dial({ id, to }: { id: Uint8Array; to: string }, dialer: End, address: string | null | undefined): void {
     if (!address) return;
     const relay = this.#relays.get(address) ?? null;
     const refusing: End = {
       mailbox: null,
       deliver({ type }) {
-        if (type === 'open') dialer.deliver({ type: 'accept', id });
+        if (type === 'open') dialer.deliver({ type: 'accept', id, from: to });
         else if (type === 'piece') dialer.deliver({ type: 'close', id, fromDialer: false });
       },
     };
     const acceptor = this.#ends.get(relay?.target ?? address) ?? refusing;
-    const route = { dialer, acceptor, relay, id, isBlocked: false };
+    const route = { dialer, acceptor, expected: to, relay, id, isBlocked: false };
     this.#routes.set(nonceOf(route), route);
     relay?.routes.set(nonceOf(route), route);
   }
@@ -161,9 +163,8 @@ export class PipeNetwork implements TestNetwork {
     const { mailbox, deliver } = isFromDialer ? route.acceptor : route.dialer;
     if (!mailbox) return deliver(packet);
     // Like a TCP port, an address accepts a connection whichever bank the dialer expects there.
-    return pipe.send(
-      mailbox.name,
-      encodePacket(packet.type === 'open' ? { ...packet, to: mailbox.bank } : packet),
-    );
+    const send = (renamed: Packet) => pipe.send(mailbox.name, encodePacket(renamed));
+    if (packet.type === 'open') return send({ ...packet, to: mailbox.bank });
+    return send(packet.type === 'accept' ? { ...packet, from: route.expected } : packet);
   }
 }

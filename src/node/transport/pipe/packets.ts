@@ -36,8 +36,8 @@ const piece = struct<Piece>({
 const packetCodec = union({
   /** Asks for a connection. The cookie in its id is zero, and only makes it longer than its answer. */
   open: struct({ id, from: bank, to: bank }),
-  /** Answers `open` with the complete id. */
-  accept: struct({ id }),
+  /** Answers `open` with the complete id. `from` is the bank that answers. */
+  accept: struct({ id, from: bank }),
   /** Carries a piece. `fromDialer` keeps an end from taking its own reflected packet for the other's. */
   piece: struct({ id, fromDialer: bool, piece }),
   close: struct({ id, fromDialer: bool }),

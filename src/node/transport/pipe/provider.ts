@@ -20,13 +20,19 @@ import {
   NONCE_BYTES,
   type Packet,
 } from './packets.js';
+import { MAX_WINDOW_BYTES } from './piece-stream.js';
 
 /** The number of closed connections that are remembered, in order to repeat a `close` that was lost. */
 const MAX_CLOSED = 1024;
 /** The most bytes of messages that an incoming connection may send before the link layer admits it. */
 const MAX_UNADMITTED_BYTES = 1 << 16;
-/** The most answers to unknown senders that may wait in a slow `send`. Further ones are not sent. */
-const MAX_PENDING_ANSWERS = 1024;
+/**
+ * The most bytes for one bank that may wait in a slow `send`. Further packets count as lost. Anybody can provoke
+ * the packets that are not pieces, so they have a limit of their own.
+ */
+const MAX_WAITING_BYTES = { piece: 4 * MAX_WINDOW_BYTES, other: 1 << 20 };
+/** The least that a waiting packet counts for, which covers the memory of its promise. */
+const MIN_PACKET_COST = 1024;
 
 export interface PipeContext {
   /** This bank's name. */
@@ -49,17 +55,24 @@ interface OpenConnection {
 const keyOf = (id: Uint8Array, isDialer: boolean): string => `${toHex(id)} ${isDialer}`;
 const nonceOf = (id: Uint8Array): Uint8Array => id.subarray(0, NONCE_BYTES);
 
+/**
+ * Returns the key of a dial. It includes the dialed bank, which could otherwise pass the nonce to a third bank in
+ * the dialer's name. The dialer would take that bank's answer, and send the cookie in it to the dialed bank.
+ */
+const dialKeyOf = (id: Uint8Array, bank: string): string => `${toHex(nonceOf(id))} ${bank}`;
+
 /** The connection provider of `secureTransport`. Its addresses are the names of banks. */
 export class PipeProvider implements ConnectionProvider {
   readonly bound = null;
   readonly #tls = new TlsEndpoint();
   readonly #cookieSecret = randomBytes(32);
-  /** The dials that wait for `accept`, by nonce. */
+  /** The dials that wait for `accept`, by nonce and dialed bank. */
   readonly #dials = new Map<string, (id: Uint8Array) => void>();
   readonly #connections = new Map<string, OpenConnection>();
   /** The peer of each recently closed connection, oldest first. */
   readonly #closed = new Map<string, string>();
-  #pendingAnswers = 0;
+  /** The bytes that wait in `send`, by bank. A bank that accepts nothing must not use up the room of the others. */
+  readonly #waiting = { piece: new Map<string, number>(), other: new Map<string, number>() };
   #isOpen = true;
 
   constructor(
@@ -100,7 +113,7 @@ export class PipeProvider implements ConnectionProvider {
     const packet = decodePacket(message);
     if (!packet) this.context.refuse('stray', null);
     else if (packet.type === 'open') this.#onOpen(packet);
-    else if (packet.type === 'accept') this.#dials.get(toHex(nonceOf(packet.id)))?.(packet.id);
+    else if (packet.type === 'accept') this.#dials.get(dialKeyOf(packet.id, packet.from))?.(packet.id);
     else if (packet.type === 'piece') this.#onPiece(packet, message.length);
     else this.#connections.get(keyOf(packet.id, !packet.fromDialer))?.connection.destroy();
   }
@@ -111,16 +124,16 @@ export class PipeProvider implements ConnectionProvider {
     const { bank: from, limits } = this.context;
     const id = new Uint8Array(ID_BYTES);
     id.set(randomBytes(NONCE_BYTES));
-    const nonce = toHex(nonceOf(id));
+    const key = dialKeyOf(id, to);
     return new Promise((resolve, reject) => {
       let timer: NodeJS.Timeout;
       const ask = (delayMs: number): void => {
         timer = setTimeout(ask, delayMs, Math.min(limits.maxBackoffMs, 2 * delayMs));
-        void this.#send(to, { type: 'open', id, from, to });
+        this.#send(to, { type: 'open', id, from, to });
       };
       const stopAsking = (): void => {
         clearTimeout(timer);
-        this.#dials.delete(nonce);
+        this.#dials.delete(key);
         signal.removeEventListener('abort', onAbort);
       };
       const onAbort = (): void => {
@@ -128,7 +141,7 @@ export class PipeProvider implements ConnectionProvider {
         reject(signal.reason);
       };
       signal.addEventListener('abort', onAbort);
-      this.#dials.set(nonce, (accepted) => {
+      this.#dials.set(key, (accepted) => {
         stopAsking();
         resolve(accepted);
       });
@@ -139,14 +152,14 @@ export class PipeProvider implements ConnectionProvider {
   #onOpen({ id, from, to }: Extract<Packet, { type: 'open' }>): void {
     const peer = this.context.peers.indexOf(from);
     if (peer < 0 || to !== this.context.bank) this.context.refuse('stray', null);
-    else this.#answer(from, { type: 'accept', id: this.#idFor(nonceOf(id), peer) });
+    else this.#send(from, { type: 'accept', id: this.#idFor(nonceOf(id), peer), from: to });
   }
 
   #onPiece({ id, fromDialer, piece }: Extract<Packet, { type: 'piece' }>, size: number): void {
     const key = keyOf(id, !fromDialer);
     const formerPeer = this.#closed.get(key);
     if (formerPeer !== undefined) {
-      this.#answer(formerPeer, { type: 'close', id, fromDialer: !fromDialer });
+      this.#send(formerPeer, { type: 'close', id, fromDialer: !fromDialer });
       return;
     }
     const open = this.#connections.get(key) ?? (fromDialer && piece.next === 0 && this.#acceptConnection(id));
@@ -197,12 +210,12 @@ export class PipeProvider implements ConnectionProvider {
     };
     const connection = new PipeConnection(
       options,
-      (piece) => void this.#send(bank, { type: 'piece', id, fromDialer: isDialer, piece }),
+      (piece) => this.#send(bank, { type: 'piece', id, fromDialer: isDialer, piece }),
       () => {
         this.#connections.delete(key);
         this.#closed.set(key, bank);
         if (this.#closed.size > MAX_CLOSED) this.#closed.delete(this.#closed.keys().next().value!);
-        this.#answer(bank, { type: 'close', id, fromDialer: isDialer });
+        this.#send(bank, { type: 'close', id, fromDialer: isDialer });
       },
     );
     const open = { connection, allowance: isDialer ? Number.POSITIVE_INFINITY : MAX_UNADMITTED_BYTES };
@@ -210,29 +223,25 @@ export class PipeProvider implements ConnectionProvider {
     return open;
   }
 
-  /** Sends a packet that anybody can provoke, unless too many of them are still waiting in the pipe. */
-  #answer(to: string, packet: Packet): void {
-    if (this.#pendingAnswers >= MAX_PENDING_ANSWERS) return;
-    const sending = this.#send(to, packet);
-    if (!sending) return;
-    this.#pendingAnswers++;
-    void sending.then(() => this.#pendingAnswers--);
-  }
-
-  /**
-   * Sends a packet. A failure is reported, and otherwise treated like a loss. If the pipe returned a promise,
-   * this returns one that resolves when the pipe's has settled.
-   */
-  #send(to: string, packet: Packet): Promise<unknown> | null {
-    const report = (cause: unknown) => this.context.refuse('pipe-failed', to, cause);
+  /** Sends a packet, unless too much for that bank still waits in the pipe. A failure is reported, and is a loss. */
+  #send(to: string, packet: Packet): void {
+    const kind = packet.type === 'piece' ? 'piece' : 'other';
+    const waiting = this.#waiting[kind];
+    if ((waiting.get(to) ?? 0) >= MAX_WAITING_BYTES[kind]) return;
     const bytes = encodePacket(packet);
+    const cost = Math.max(bytes.length, MIN_PACKET_COST);
+    const count = (change: number) => waiting.set(to, (waiting.get(to) ?? 0) + change);
+    const report = (cause: unknown) => this.context.refuse('pipe-failed', to, cause);
     try {
       const result = this.context.send(to, bytes) as Partial<PromiseLike<unknown>> | undefined;
-      if (typeof result?.then === 'function') return Promise.resolve(result).catch(report);
+      if (typeof result?.then !== 'function') return;
+      count(cost);
+      void Promise.resolve(result)
+        .catch(report)
+        .finally(() => count(-cost));
     } catch (cause) {
       report(cause);
     }
-    return null;
   }
 }
 

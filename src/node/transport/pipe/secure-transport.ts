@@ -25,7 +25,8 @@ export interface MessagePipe {
   /**
    * Sends a message to the bank with this name, which is always a name from a manifest. If it throws or
    * returns a promise that rejects, the message counts as lost, and the failure is reported as `pipe-failed`.
-   * Further messages are sent without waiting for the promise, but it must settle eventually.
+   * Further messages are sent without waiting for the promise, but it must settle eventually: while 8 MiB for
+   * one bank are unsettled, nothing more is sent on that bank's connections.
    */
   send(to: string, bytes: Uint8Array): unknown;
   /**

@@ -89,8 +89,8 @@ const ATTACKS: Record<string, Behaviour> = {
     const piece = { ...BLANK, next: packet.piece.number + 1, echo: packet.piece.sentAt };
     broker.deliver(from, encodePacket({ ...packet, fromDialer: !packet.fromDialer, piece }));
   },
-  'answers dials itself': ({ from, bytes }, broker) =>
-    broker.deliver(from, encodePacket({ type: 'accept', id: decodePacket(bytes)!.id })),
+  'answers dials itself': ({ from, to, bytes }, broker) =>
+    broker.deliver(from, encodePacket({ type: 'accept', id: decodePacket(bytes)!.id, from: to })),
 };
 
 describe.each(['before', 'after'])(
@@ -184,6 +184,54 @@ it('does not let a flood pile up answers in a slow pipe', async () => {
   for (const resolve of waiting) resolve();
   const a = await start(broker.pipe('a'), 'a');
   await expect.poll(() => a.links.status().peers[0]!.state).toBe('up');
+});
+
+it('does not let a dialed bank obtain a cookie that another bank issues in the dialer’s name', async () => {
+  const seenByC: Packet[] = [];
+  const broker = new Broker((message) => {
+    if (message.to !== 'c') honest(message, broker);
+    if (message.to !== 'c' || message.from !== 'a') return;
+    const packet = decodePacket(message.bytes)!;
+    seenByC.push(packet);
+    // Bank c reads only its own messages. It asks b for a connection with the name and the nonce of a.
+    if (packet.type === 'open') broker.deliver('b', encodePacket({ ...packet, to: 'b' }));
+  });
+  await pair(broker);
+  const before = seenByC.length;
+  await expect.poll(() => seenByC.length).toBeGreaterThan(before + 2);
+  expect(new Set(seenByC.map(({ type }) => type))).toEqual(new Set(['open']));
+});
+
+it('answers other banks while a bank that floods it accepts nothing', async () => {
+  const broker = new Broker((message) =>
+    message.to === 'c' ? new Promise(() => {}) : honest(message, broker),
+  );
+  await start(broker.pipe('b'), 'b');
+  for (let i = 0; i < 5000; i++)
+    broker.deliverNow('b', encodePacket({ type: 'open', id: randomBytes(ID_BYTES), from: 'c', to: 'b' }));
+  broker.deliverNow('b', encodePacket({ type: 'open', id: randomBytes(ID_BYTES), from: 'a', to: 'b' }));
+  expect(broker.recent.at(-1)!.to).toBe('a');
+});
+
+it('does not pile up pieces in a slow pipe, even if they are acknowledged', async () => {
+  const broker = new Broker();
+  const { a, b } = await pair(broker);
+  const waiting: (() => void)[] = [];
+  let waitingBytes = 0;
+  // The pipe delivers each message, but holds it too until it is released.
+  broker.behaviour = (message) => {
+    honest(message, broker);
+    if (message.from !== 'a' || message.to !== 'b') return;
+    waitingBytes += message.bytes.length;
+    return new Promise<void>((resolve) => waiting.push(resolve));
+  };
+  for (let i = 0; i < 16; i++) a.links.send(1, new Uint8Array(2 ** 20));
+  await expect.poll(() => waitingBytes).toBeGreaterThan(7 * 2 ** 20);
+  for (let turn = 0; turn < 500; turn++) await nextTurn();
+  expect(waitingBytes).toBeLessThan(9 * 2 ** 20);
+  broker.behaviour = honest;
+  for (const resolve of waiting) resolve();
+  await expect.poll(() => b.received.length).toBe(16);
 });
 
 it('closes an unauthenticated connection that sends more than a handshake needs, and keeps the link', async () => {
