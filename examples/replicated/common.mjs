@@ -8,7 +8,7 @@ export const names = ['east', 'north', 'south', 'west'];
  * generates its own keys: see docs/guides/first-consortium.md.
  */
 export async function createMember(bank, banks = names) {
-  const { manifest, secrets } = await createTestConsortium({ banks, parameters: { delta: 300 }, seed: 1 });
+  const { manifest, secrets } = await createTestConsortium({ banks, parameters: { delta: 1000 }, seed: 1 });
   return { manifest, bank, secrets: secrets[banks.indexOf(bank)] };
 }
 
