@@ -193,7 +193,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * reader could test guesses of up to four neighbouring keys. Under the `private` profile, a key without a row
    * costs one OPRF evaluation from a quorum.
    * @throws {@link BankError} `RESULT_UNAVAILABLE` or `RESULT_PRUNED`; `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`,
-   * `VALUE_INVALID`
+   * `VALUE_INVALID`; `OPRF_UNAVAILABLE` if that evaluation cannot be obtained now
    */
   receipt(options: {
     readonly epoch: number;

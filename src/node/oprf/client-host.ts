@@ -7,7 +7,10 @@ import type { OprfHostContext, TaskTracker } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { type OprfEvaluationResult, oprfHostError } from './types.js';
 
-/** The way in which a task ended. Only a task for a transcript gives up, as `exhausted` or `stalled`. */
+/**
+ * The way in which a task ended. Only a task for a transcript gives up, as `exhausted` or `stalled`. It also ends
+ * as `superseded` if another task was running when it began.
+ */
 type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
 
 /**
@@ -43,6 +46,8 @@ export class OprfClientHost {
   readonly #patienceMs: number;
   /** The servers with an outstanding reply, each with the function that cancels its timeout. */
   readonly #awaited = new Map<number, () => void>();
+  /** Wakes each request for a transcript that waits for the current task to end. */
+  readonly #waiting: (() => void)[] = [];
   #task: ClientTask | null = null;
   #jobs = 0;
   #cancelTick = (): void => {};
@@ -67,13 +72,32 @@ export class OprfClientHost {
     return { end: end === 'done' ? end : 'superseded', obtained };
   }
 
+  /**
+   * Obtains the transcript of one key. The client runs one task at a time and datasets come first, so this waits
+   * for its turn, and starts again if a dataset supersedes it. It starts no attempt after `patienceMs`.
+   */
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
-    const { end, transcript } = await this.#begin(null, () => this.#client.requestTranscript(digest));
-    if (transcript) return transcript;
-    if (end === 'superseded') throw oprfHostError('OPRF_UNAVAILABLE', 'another request is in progress');
-    const why =
-      end === 'exhausted' ? 'the budget of this period is used up' : 'no quorum has answered in time';
-    throw oprfHostError('OPRF_UNAVAILABLE', why);
+    let isOverdue = false;
+    const cancelTimer = this.context.after(this.#patienceMs, () => {
+      isOverdue = true;
+      this.#wakeWaiting();
+    });
+    try {
+      while (!isOverdue) {
+        const { end, transcript } = await this.#begin(null, () => this.#client.requestTranscript(digest));
+        if (transcript) return transcript;
+        if (end === 'exhausted')
+          throw oprfHostError('OPRF_UNAVAILABLE', 'the budget of this period is used up');
+        if (end !== 'superseded') throw oprfHostError('OPRF_UNAVAILABLE', 'no quorum has answered in time');
+        while (this.#task && !isOverdue) await new Promise<void>((wake) => this.#waiting.push(wake));
+      }
+      throw oprfHostError(
+        'OPRF_UNAVAILABLE',
+        'other requests of this bank are still in progress; try again later',
+      );
+    } finally {
+      cancelTimer();
+    }
   }
 
   withFile<T>(use: (file: OprfElementFile) => Promise<T>): Promise<T> {
@@ -92,13 +116,19 @@ export class OprfClientHost {
     this.#cancelTick();
     for (const cancel of this.#awaited.values()) cancel();
     this.#task?.reject(failure);
+    this.#task = null;
+    this.#wakeWaiting();
+  }
+
+  #wakeWaiting(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   #begin(dataset: Dataset | null, ask: (task: ClientTask) => OprfEffect[]) {
     return new Promise<Parameters<ClientTask['resolve']>[0]>((resolve, reject) => {
       this.#step(() => {
         if (this.#task && !dataset) {
-          reject(oprfHostError('OPRF_UNAVAILABLE', 'another request is in progress'));
+          resolve({ end: 'superseded', obtained: 0, transcript: null });
           return [];
         }
         this.#end('superseded');
@@ -125,6 +155,7 @@ export class OprfClientHost {
     this.#client.cancel();
     resolve({ end, obtained, transcript });
     this.#task = null;
+    this.#wakeWaiting();
   }
 
   /** Schedules a retry with exponential backoff or, if the budget is exhausted, at its renewal. */

@@ -109,7 +109,8 @@ export interface NodeOprf {
   evaluate(dataset: Dataset): Promise<OprfEvaluationResult>;
   /**
    * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest. A
-   * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation.
+   * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation. It waits
+   * for this bank's other requests, and costs another evaluation if one for a dataset interrupts it.
    */
   transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
   /** Returns the state of the client and server. */

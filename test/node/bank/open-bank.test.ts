@@ -123,8 +123,10 @@ describe('an embedded bank', () => {
     const results = await world.seal(0);
     expect(results.map(({ rows }) => rows)).toEqual([ROWS, ROWS, ROWS, ROWS]);
     expect(signals[0]!.aborted).toBe(true);
-    const receipt = await world.bank('a').receipt({ epoch: 0, key: { k: 2 }, absence: true });
-    expect((await verifyReceipt(results[0]!.manifest, receipt)).claim).toEqual({ state: 'absent' });
+    // Each of these needs the bank's one OPRF client, so they take turns.
+    const receipts = [2, 3, 4].map((k) => world.bank('a').receipt({ epoch: 0, key: { k }, absence: true }));
+    for (const receipt of await Promise.all(receipts))
+      expect((await verifyReceipt(results[0]!.manifest, receipt)).claim).toEqual({ state: 'absent' });
   });
 
   it('takes a configuration object, a password and a transport, and follows a reconfiguration', async () => {
