@@ -67,7 +67,8 @@ export function messageOf({ code, ...facts }: { readonly code: string }): string
 }
 
 /**
- * Returns whether `error` is a {@link ConcordatError}, and has `code` if one is given.
+ * Returns whether `error` is a {@link ConcordatError}, and has `code` if one is given. The members of its
+ * `detail` can then be read, with the type `unknown`.
  *
  * @example
  * ```ts
@@ -82,7 +83,10 @@ export function messageOf({ code, ...facts }: { readonly code: string }): string
  * @category Errors
  * @stable
  */
-export function isConcordatError(error: unknown, code?: string): error is ConcordatError {
+export function isConcordatError(
+  error: unknown,
+  code?: string,
+): error is ConcordatError<{ readonly code: string; readonly [fact: string]: unknown }> {
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }
 

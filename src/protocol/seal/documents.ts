@@ -267,6 +267,18 @@ function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
  */
 const MAX_CANONICAL = 1 << 25;
 
+/** Returns the reason why `json` is not a parsed document of this kind, or null if its `format` says that it is. */
+export function formatProblem(document: string, json: unknown): string | null {
+  if (typeof json === 'string') return 'it is a string; pass the result of JSON.parse';
+  if (ArrayBuffer.isView(json)) return 'it is bytes; pass the result of JSON.parse';
+  if (json instanceof Promise) return 'it is a promise; await it';
+  if (typeof json !== 'object' || json === null) return 'not a JSON object';
+  const { format } = json as Record<string, unknown>;
+  if (format === `concordat-${document}`) return null;
+  const found = typeof format === 'string' ? `is ${JSON.stringify(format.slice(0, 40))}, not` : 'is not';
+  return `"format" ${found} "concordat-${document}"`;
+}
+
 /** Checks a document's format and version, and returns its canonical bytes. */
 export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json: unknown): Uint8Array {
   const malformed = (reason: string): never => {
@@ -275,13 +287,9 @@ export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json:
       `this is not a ${document}: ${reason}`,
     );
   };
-  if (typeof json === 'string') return malformed('it is a string; pass the result of JSON.parse');
-  if (typeof json !== 'object' || json === null) return malformed('not a JSON object');
-  const { format, version, canonical } = json as Record<string, unknown>;
-  if (format !== `concordat-${document}`) {
-    const found = typeof format === 'string' ? `is ${JSON.stringify(format.slice(0, 40))}, not` : 'is not';
-    return malformed(`"format" ${found} "concordat-${document}"`);
-  }
+  const problem = formatProblem(document, json);
+  if (problem) return malformed(problem);
+  const { version, canonical } = json as Record<string, unknown>;
   if (version !== 1) return malformed('"version" is not 1');
   if (typeof canonical !== 'string') return malformed('"canonical" is not text');
   if (canonical.length > MAX_CANONICAL) return malformed('"canonical" is too long');

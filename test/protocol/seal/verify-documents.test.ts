@@ -90,6 +90,25 @@ const second = await configuration('second', first);
 const third = await configuration('third', second);
 const genesis = manifestDocument(first.fixture.manifest);
 
+it('says what was passed in place of a parsed receipt', async () => {
+  const receipt = first.receipts[0];
+  const text = JSON.stringify(receipt);
+  const mistakes = [
+    [text, 'it is a string; pass the result of JSON.parse'],
+    [Buffer.from(text), 'it is bytes; pass the result of JSON.parse'],
+    [Promise.resolve(receipt), 'it is a promise; await it'],
+    [sealOf(first), '"format" is "concordat-seal", not "concordat-receipt"'],
+    [{ ...receipt, epoch: '0' }, '"epoch" is missing, invalid or unexpected'],
+  ];
+  for (const [mistake, reason] of mistakes)
+    await expect(verifyReceipt(genesis, mistake)).rejects.toThrow(`this is not a receipt: ${reason}`);
+});
+
+it('lets a program read the facts of an error without a cast', async () => {
+  const error: unknown = await verifySeal(genesis, null).catch((thrown) => thrown);
+  expect(verify.isConcordatError(error, 'DOCUMENT_MALFORMED') && error.detail.document).toBe('seal');
+});
+
 describe('with reconfigurations', () => {
   const options = { reconfigurations: [third.reconfiguration, second.reconfiguration] };
 

@@ -21,6 +21,7 @@ import {
 } from '../../../data/schema/value.js';
 import { hexOf } from '../../config/document-shapes.js';
 import { MAX_BANKS } from '../../config/manifest.js';
+import { formatProblem } from '../documents.js';
 
 /** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {
@@ -151,10 +152,9 @@ const shape = v.strictObject({
 export function readReceipt(json: unknown): ReceiptDocument {
   const read = v.safeParse(shape, json, { abortEarly: true });
   if (read.success) return read.output;
-  return receiptError(
-    'RECEIPT_MALFORMED',
-    `this is not a receipt: see ${quoteText(v.getDotPath(read.issues[0]) ?? 'format')}`,
-  );
+  const member = quoteText(v.getDotPath(read.issues[0]) ?? 'format');
+  const reason = formatProblem('receipt', json) ?? `${member} is missing, invalid or unexpected`;
+  return receiptError('RECEIPT_MALFORMED', `this is not a receipt: ${reason}`);
 }
 
 /**
