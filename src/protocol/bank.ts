@@ -1,6 +1,7 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { refusalOf } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
+import { optionError } from '../data/option-error.js';
 import type { Dataset } from '../data/records/dataset.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
@@ -75,6 +76,18 @@ interface DecodedMessage {
   readonly encoded: Uint8Array | null;
 }
 
+/** Refuses what is easily passed in place of a required option: a JSON document, a bank's name, or a promise. */
+function expectBankOptions(options: BankCoreOptions): void {
+  if (!Number.isInteger(options?.manifest?.size))
+    optionError('manifest', 'is not a loaded manifest; await loadManifest of concordat/protocol');
+  const { manifest, index, secrets, suite } = options;
+  if (!Number.isInteger(index) || index < 0 || index >= manifest.size)
+    optionError('index', `is not the index of a bank in the manifest, from 0 to ${manifest.size - 1}`);
+  if (typeof secrets !== 'object' || secrets === null || secrets instanceof Promise)
+    optionError('secrets', "is not an object with the bank's secret keys");
+  if (!suite?.bls) optionError('suite', 'is not a suite; await loadSuite of concordat/protocol');
+}
+
 /**
  * One bank's side of the protocol, as a deterministic state machine without clock, network, disk or randomness.
  *
@@ -135,9 +148,10 @@ export class Bank {
 
   /**
    * Creates a bank, or restores one from its log and chain state. It does nothing until its first input.
-   * @throws an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a `recoveryLog` and `incarnation` is missing
+   * @throws `OPTION_INVALID`; an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a `recoveryLog` and `incarnation` is missing
    */
   constructor(private readonly options: BankCoreOptions) {
+    expectBankOptions(options);
     const { manifest, index, secrets, suite } = options;
     this.#sender = new MessageSender(manifest.size, index, this.#outbox);
     this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);

@@ -81,6 +81,16 @@ describe('a bank', () => {
     expect(recorded.length).toBeGreaterThan(50);
   });
 
+  it('names the required option that is wrong', () => {
+    const { manifest, secrets, suite } = fixture;
+    const create = (change: object) => () =>
+      new Bank({ manifest, index: 0, secrets: secrets[0]!, suite, ...change });
+    expect(create({ manifest: { format: 'concordat-manifest' } })).toThrow(/^manifest .* loadManifest/);
+    for (const index of [-1, 4, 'north']) expect(create({ index })).toThrow(/^index .* from 0 to 3/);
+    expect(create({ secrets: undefined })).toThrow(/^secrets /);
+    expect(create({ suite: Promise.resolve(suite) })).toThrow(/^suite .* await loadSuite/);
+  });
+
   it('does not hear itself, strangers or nonsense', () => {
     const net = new Net(fixture).start();
     const bytes = fixture.encode(net.sent[0]!.message);

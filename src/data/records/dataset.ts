@@ -122,6 +122,9 @@ export class Dataset<S extends Schema = any> {
     rows: Uint32Array,
     tagging: OprfOrigin | null = null,
   ) {
+    // JavaScript has no private constructors.
+    if (!(rows instanceof Uint32Array))
+      optionError('new Dataset', 'is not supported; call Dataset.fromObjects(schema, rows)');
     this.oprf = tagging;
     this.schema = schema;
     this.store = store;
@@ -294,7 +297,7 @@ export class Dataset<S extends Schema = any> {
    */
   static fromObjects<S extends Schema, R extends RowInput<S>, const Ignored extends IgnoredProperties = []>(
     schema: S,
-    rows: Iterable<R> & OnlyFields<R, S, Ignored>,
+    rows: (readonly R[] | Iterable<R>) & OnlyFields<R, S, Ignored>,
     options: RowOptions<Ignored> = {},
   ): Dataset<S> {
     expectKnownOptions(options, { ignore: true, normalise: true });

@@ -52,6 +52,9 @@ export class Simulation<S extends Schema = Schema> {
   #banks: readonly BankDataset[];
 
   private constructor(plan: RunOptions) {
+    // JavaScript has no private constructors.
+    if (!Array.isArray(plan?.epochs))
+      optionError('new Simulation', 'is not supported; await Simulation.create(options)');
     this.#run = new ConsortiumRun(plan);
     this.#schema = plan.schema;
     this.#banks = plan.epochs[0]!;

@@ -1,5 +1,6 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
 import type { MessageType } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
@@ -154,4 +155,9 @@ describe('a Simulation', () => {
     expect(simulation.runEpoch()).toMatchObject({ seal: null, rows: [], report: { agreement: false } });
     expect(() => simulation.runEpoch()).toThrow('did not end');
   });
+});
+
+it('points from the private constructors to the functions that replace them', () => {
+  expect(() => Reflect.construct(Simulation, [{}])).toThrow(/await Simulation.create/);
+  expect(() => Reflect.construct(Dataset, [{}, []])).toThrow(/call Dataset.fromObjects/);
 });
