@@ -16,16 +16,19 @@ export function optionError(option: string, reason: string): never {
   throw new ConcordatError<OptionError>({ code: 'OPTION_INVALID', option, reason }, `${option} ${reason}`);
 }
 
-/** Refuses options that are not in `known`. A misspelt option would otherwise silently get its default. */
+/**
+ * Refuses options that are not in `known`. A misspelt option would otherwise silently get its default. An option
+ * that is marked `internal` is accepted, but never suggested.
+ */
 export function expectKnownOptions<O extends object>(
   options: O,
-  known: Readonly<Record<keyof O, true>>,
+  known: Readonly<Record<keyof O, true | 'internal'>>,
 ): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     optionError('options', 'is not an object');
-  const names = Object.keys(known);
+  const names = Object.keys(known).filter((name) => known[name as keyof O] === true);
   for (const name of Object.keys(options))
-    if (!names.includes(name))
+    if (!Object.hasOwn(known, name))
       optionError(
         name,
         `is not an option${didYouMean(name, names) || `; the options are ${names.join(', ')}`}`,

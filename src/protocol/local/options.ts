@@ -60,19 +60,20 @@ export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions
 }
 
 /** The names of {@link DryRunOptions} that every kind of dry run accepts. */
-export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'functions'>, true>> = {
-  faults: true,
-  statistics: true,
-  disclosureRateLimit: true,
-  proofs: true,
-  prover: true,
-  profile: true,
-  oprfBudget: true,
-  oprfAllowance: true,
-  decide: true,
-  reconcile: true,
-  onProgress: true,
-};
+export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'functions'>, true | 'internal'>> =
+  {
+    faults: true,
+    statistics: true,
+    disclosureRateLimit: true,
+    proofs: true,
+    prover: true,
+    profile: true,
+    oprfBudget: true,
+    oprfAllowance: true,
+    decide: true,
+    reconcile: 'internal',
+    onProgress: true,
+  };
 
 /** One bank of a dry run. */
 export interface BankDataset {
@@ -101,7 +102,7 @@ export interface LocalRunOptions extends DryRunOptions {
 }
 
 /** The names of all {@link LocalRunOptions}. */
-export const LOCAL_RUN_OPTIONS: Readonly<Record<keyof LocalRunOptions, true>> = {
+export const LOCAL_RUN_OPTIONS: Readonly<Record<keyof LocalRunOptions, true | 'internal'>> = {
   schema: true,
   datasets: true,
   seed: true,

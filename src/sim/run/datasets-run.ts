@@ -35,7 +35,7 @@ export async function planDatasetsRun(options: DatasetsRunOptions): Promise<RunO
     ...LOCAL_RUN_OPTIONS,
     ...NETWORK_OPTIONS,
     adversaries: true,
-    baseline: true,
+    baseline: 'internal',
   });
   expectSchema(options.schema);
   if (options.datasets === undefined) optionError('datasets', 'is needed together with a schema');

@@ -61,7 +61,7 @@ export interface GeneratedRunOptions
   readonly adversaries?: readonly (string | Adversary)[];
 }
 
-const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true>> = {
+const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true | 'internal'>> = {
   banks: true,
   actualFaults: true,
   records: true,
