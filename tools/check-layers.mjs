@@ -1,4 +1,4 @@
-// Checks the direction of dependencies in `src`, which docs/architecture.md describes:
+// Checks the direction of dependencies in `src`, which docs/explanation/architecture.md describes:
 //
 // - a layer imports only the layers that LAYERS lists for it;
 // - no files import each other in a cycle;

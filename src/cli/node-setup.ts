@@ -481,7 +481,7 @@ async function signSuccessor(
   const { exchange, epoch, address, lostShare } = flags;
   if (!keys.keystore)
     usageError(
-      'this command needs the bank’s keystore; with a signer, follow "Another manifest" in docs/guides/run-a-bank.md',
+      'this command needs the bank’s keystore; with a signer, follow "Another manifest" in docs/guides/run-a-node.md',
     );
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))

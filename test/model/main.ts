@@ -1,4 +1,4 @@
-// Explores the models within larger bounds than the tests do, and prints the counts. See docs/model.md.
+// Explores the models within larger bounds than the tests do, and prints the counts. See docs/old/model.md.
 //
 //   npm run model               runs all parts
 //   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, barrier, oprf-key, holder-threshold, slices

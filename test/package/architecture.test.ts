@@ -7,8 +7,8 @@ import { textOf } from './documents.js';
 const filesUnder = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(folder, String(name)));
 
-describe('docs/architecture.md', () => {
-  const text = textOf('docs/architecture.md');
+describe('docs/explanation/architecture.md', () => {
+  const text = textOf('docs/explanation/architecture.md');
   const named = [...text.matchAll(/`((?:src|test|tools|circuits|findings)\/[\w./-]*)`/g)].map(
     ([, path]) => path!,
   );
@@ -26,8 +26,8 @@ describe('docs/architecture.md', () => {
   });
 });
 
-describe('docs/security.md', () => {
-  const text = textOf('docs/security.md');
+describe('docs/explanation/security.md', () => {
+  const text = textOf('docs/explanation/security.md');
   const testFiles = filesUnder('test').filter((file) => file.endsWith('.test.ts'));
 
   it('names for each guarantee tests that there are, by what they say', () => {

@@ -70,7 +70,7 @@ describe('CONTRIBUTING.md', () => {
       expect.arrayContaining([
         'src/protocol/wire/messages.ts',
         'src/report/html/phases.ts',
-        'docs/protocol.md',
+        'docs/reference/protocol.md',
       ]),
     );
     const steps = recipe('A message type');

@@ -8,7 +8,7 @@ import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 import { PACKAGE, runtimePackages } from './installed.js';
 
-const text = textOf('docs/dependencies.md');
+const text = textOf('docs/reference/dependencies.md');
 /** Rows of the tables: a package with its version and size in kB, and what is said of it. */
 const rows = [...text.matchAll(/^\| `([^`]+)` \| ([\d.]+) \| (\d+) \| (.+) \|$/gm)].map(
   ([, name, version, kB, why]) => ({ name: name!, version: version!, kB: Number(kB), why: why! }),
@@ -27,7 +27,7 @@ function kilobytes(place: string): number {
   return sizes.reduce((a, b) => a + b, 0) / 1000;
 }
 
-describe('docs/dependencies.md', () => {
+describe('docs/reference/dependencies.md', () => {
   it('names each package that is asked for directly, in its version, with a reason', () => {
     const asked = { ...PACKAGE.dependencies, ...PACKAGE.optionalDependencies };
     const told = rows.filter(({ why }) => !why.startsWith('`'));

@@ -71,10 +71,13 @@ describe('the documentation', () => {
 });
 
 describe('the check of links', () => {
-  it.each(['nothing.md', '../nothing', '#no-such-heading', 'docs/protocol.md#no-such-heading', 'LICENSE#x'])(
-    'finds %s broken',
-    (link) => expect(broken('README.md', link)).not.toBeNull(),
-  );
+  it.each([
+    'nothing.md',
+    '../nothing',
+    '#no-such-heading',
+    'docs/reference/protocol.md#no-such-heading',
+    'LICENSE#x',
+  ])('finds %s broken', (link) => expect(broken('README.md', link)).not.toBeNull());
 
   it('knows headings with code, punctuation, links and repetition, and no heading in a block', () => {
     const text =

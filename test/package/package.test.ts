@@ -45,8 +45,8 @@ describe('the packed package', () => {
     ).toEqual([]);
   });
 
-  it('is not larger than docs/dependencies.md says', () => {
-    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 8 MB');
+  it('is not larger than docs/reference/dependencies.md says', () => {
+    expect(textOf('docs/reference/dependencies.md')).toContain('Concordat itself takes less than 8 MB');
     expect(project.unpackedSize).toBeLessThan(8_000_000);
   });
 

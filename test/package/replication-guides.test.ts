@@ -9,7 +9,7 @@ import { hasSqlite } from '../node/service/ledger-api.js';
 import { reservePort } from '../ports.js';
 import { blocksOf, textOf } from './documents.js';
 
-const GUIDES = textOf('docs/guides/replication.md') + textOf('docs/guides/deciding.md');
+const GUIDES = textOf('docs/guides/replicated-log.md') + textOf('docs/guides/decide.md');
 const END_OF_BLOCK = '== end of block ==';
 
 /** Stands in for `npx`, and makes the keystores cheap. */

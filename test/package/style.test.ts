@@ -29,7 +29,7 @@ describe('the sources', () => {
     (term) => {
       const pattern = new RegExp(term, 'gi');
       expect(matches(pattern)).not.toEqual([]);
-      expect(textOf('docs/glossary.md')).toMatch(pattern);
+      expect(textOf('docs/reference/glossary.md')).toMatch(pattern);
     },
   );
 });

@@ -85,7 +85,7 @@ describe('sixty values', () => {
       columns.push(found, ...(plain ? [CASES.map((each, i) => plainVerdict(each, plain[i]))] : []));
     }
     const lines = CASES.map((_, i) => `| ${columns.map((column) => column[i]).join(' | ')} |`);
-    const page = join(ROOT, 'docs/fidelity.md');
+    const page = join(ROOT, 'docs/generated/fidelity.md');
     if (process.env.UPDATE_GOLDEN && POSTGRES_BIN)
       writeFileSync(page, `${readFileSync(page, 'utf8').split('---|\n')[0]}---|\n${lines.join('\n')}\n`);
     for (const line of lines) expect(readFileSync(page, 'utf8')).toContain(line);

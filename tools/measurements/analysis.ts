@@ -1,4 +1,4 @@
-// Measures epochs without disputes and compares them with their formulas. Prints the tables of docs/analysis.md
+// Measures epochs without disputes and compares them with their formulas. Prints the tables of docs/old/analysis.md
 // and draws docs/messages.svg.
 //
 //   node tools/run.mjs tools/measurements/analysis.ts [--max-banks N]

@@ -1,4 +1,4 @@
-// Measures what one Byzantine bank among four costs the others, for each strategy: the table of docs/costs.md.
+// Measures what one Byzantine bank among four costs the others, for each strategy: the table of docs/explanation/costs.md.
 //
 //   node tools/run.mjs tools/measurements/attack-costs.ts [--only NAME[,NAME…]] [--records N] [--seeds N]
 //
@@ -31,7 +31,7 @@ const { only, records, seeds } = parseArgs({
 const MAX_RATIO = 5;
 /** The most bytes from one sender that a bank may buffer before it can verify them. */
 const MAX_BUFFERED_BYTES = 2 ** 25;
-/** The strategies that may exceed `MAX_RATIO`. docs/costs.md says why. */
+/** The strategies that may exceed `MAX_RATIO`. docs/explanation/costs.md says why. */
 const EXCEPTIONS = new Set(['straggler', 'greedy-leader']);
 const BANKS = [0, 1, 2, 3];
 /** The seeds of the strategies' random choices. */

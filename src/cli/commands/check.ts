@@ -20,7 +20,7 @@ import { progressOn } from '../progress.js';
  * test checks that it names every member of a dialect. At most 80 columns.
  */
 export const CHECK_HELP = `
-An example of a schema (docs/guides/schema.md has the details):
+An example of a schema (docs/reference/schema.md has the details):
   { "name": "payments", "version": 1, "absence": "vote", "key": ["ref"],
     "fields": {
       "ref": { "type": "string", "columns": ["Reference", "Ref. no."] },

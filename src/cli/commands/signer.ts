@@ -199,7 +199,8 @@ function oprfOptionsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets
   );
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: OprfOptions['onEvent'] = (event) => {
-    if (event.type === 'counts-lost') print(`OPRF counts lost: ${event.reason}; see docs/guides/oprf.md`);
+    if (event.type === 'counts-lost')
+      print(`OPRF counts lost: ${event.reason}; see docs/guides/private-profile.md`);
   };
   return { share, directory, isFirstShare: flags.firstShare, onEvent };
 }

@@ -2,7 +2,7 @@
  * The conflict table, which lists every key on which the inputs (the banks whose datasets are in the draft)
  * differ, and which version each of them holds. This file builds, encodes and checks it. `key-class.ts`
  * classifies its rows, `disclosure.ts` decides which records may leave their banks, and `withheld-digests.ts`
- * decides which digests the table shows. The construction is our own; see docs/protocol.md.
+ * decides which digests the table shows. The construction is our own; see docs/reference/protocol.md.
  */
 
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';

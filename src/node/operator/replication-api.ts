@@ -1,6 +1,6 @@
 /**
  * The HTTP API of the replicated log and the decisions: everything under `/log` and `/decisions`. The server
- * has checked the token before it calls these routes. docs/guides/replication.md and docs/guides/deciding.md
+ * has checked the token before it calls these routes. docs/guides/replicated-log.md and docs/guides/decide.md
  * describe them.
  */
 

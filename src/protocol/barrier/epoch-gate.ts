@@ -23,7 +23,7 @@ export const MAX_BACKOFF = 64;
 
 /**
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
- * docs/security.md, f + 1 views of 30Δ each.
+ * docs/explanation/security.md, f + 1 views of 30Δ each.
  */
 export const runTimeout = ({ thresholds, delta, provingTime }: BarrierOptions): number =>
   (thresholds.faults + 1) * (30 * delta + provingTime);

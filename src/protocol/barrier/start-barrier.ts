@@ -1,6 +1,6 @@
 /**
  * The start barrier, by which banks agree when to begin an epoch and in which run, or to replace their
- * manifest instead. It is our own construction; docs/protocol.md, "The start barrier", specifies it.
+ * manifest instead. It is our own construction; docs/reference/protocol.md, "The start barrier", specifies it.
  *
  * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts` takes
  * a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. It depends on

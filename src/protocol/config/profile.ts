@@ -1,6 +1,6 @@
 // The consequences of a privacy profile for those who create a consortium: when it can be chosen, how the
 // OPRF limits of `private` follow from a number of records, and the notice that a bank reads before it signs.
-// docs/privacy.md has the full analysis.
+// docs/explanation/privacy.md has the full analysis.
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, type Schema } from '../../data/schema/schema.js';

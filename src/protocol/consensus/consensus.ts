@@ -13,7 +13,7 @@
  * votes (those after which an honest leader proposes no other value in the view) go to all banks, which saves
  * two message delays.
  *
- * docs/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
+ * docs/explanation/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';

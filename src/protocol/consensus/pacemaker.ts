@@ -1,7 +1,7 @@
 /**
  * The pacemaker: the timeouts of a view, and the collection of timeouts into timeout certificates. Timeouts
  * back off exponentially, and a bank joins a view change once f + 1 others have, both as in PBFT. Each
- * timeout is the exact sum of the message delays that an honest leader may need; docs/protocol.md, "Delays",
+ * timeout is the exact sum of the message delays that an honest leader may need; docs/reference/protocol.md, "Delays",
  * lists them.
  */
 

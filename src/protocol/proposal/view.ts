@@ -1,6 +1,6 @@
 /**
  * The proposal phase: from the start of a view to a value that consensus can decide. It is our own
- * construction; docs/protocol.md specifies it.
+ * construction; docs/reference/protocol.md specifies it.
  *
  * The leader finds each bank's differences from its own dataset by set reconciliation (`sketch-exchange.ts`),
  * and proposes a draft with the inputs and their conflict table (`proposer.ts`). Every input checks its own

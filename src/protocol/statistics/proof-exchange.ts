@@ -67,7 +67,7 @@ interface Round extends ProofCheckContext {
 /**
  * Produces this bank's proof of statistics, and checks the proofs of the dealers whose slices it receives.
  * The host runs the Groth16 prover and verifier. Linking these proofs to the Pedersen commitments is our own
- * construction; see docs/protocol.md.
+ * construction; see docs/reference/protocol.md.
  *
  * Nothing here is logged. Slices that a bank has attested to were verified before, and after a restart it can
  * simply prove again, because two claims never count as an equivocation.

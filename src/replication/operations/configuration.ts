@@ -1,6 +1,6 @@
 /**
  * The manifest as the operations log sees it, and the built-in operation by which banks close the log under
- * one manifest so that it can continue under the next. See "Reconfiguration" in docs/replication.md.
+ * one manifest so that it can continue under the next. See "Reconfiguration" in docs/reference/replication.md.
  */
 
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';

@@ -8,7 +8,7 @@ describe('the help of check', () => {
   const members = Object.keys(PLAIN_DIALECT);
 
   it('and the guide name every member of a dialect', () => {
-    const guide = readFileSync(new URL('../../../docs/guides/schema.md', import.meta.url), 'utf8');
+    const guide = readFileSync(new URL('../../../docs/reference/schema.md', import.meta.url), 'utf8');
     for (const member of members) {
       expect(CHECK_HELP).toContain(`  "${member}": `);
       expect(guide).toMatch(new RegExp(`^\\| (\`\\w+\`, )?\`${member}\``, 'm'));

@@ -19,7 +19,7 @@ const datasetOf = (length: number) =>
     Array.from({ length }, (_, i) => [BigInt(i), 0n]),
   );
 
-/** Computes the root as docs/protocol.md specifies it. */
+/** Computes the root as docs/reference/protocol.md specifies it. */
 function specified(entries: Parameters<typeof entriesRoot>[0]): Uint8Array {
   let count = 1;
   while (entries.length > 8 * count) count *= 2;

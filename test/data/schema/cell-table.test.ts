@@ -7,7 +7,7 @@ import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 
-const GUIDE = new URL('../../../docs/guides/schema.md', import.meta.url);
+const GUIDE = new URL('../../../docs/reference/schema.md', import.meta.url);
 
 /** The dialect of each column of the table. */
 const DECLARED: Readonly<Record<string, object>> = {

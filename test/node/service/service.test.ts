@@ -424,7 +424,7 @@ describe('node check', () => {
 });
 
 describe('the guide to running a bank', () => {
-  const guide = textOf('docs/guides/run-a-bank.md');
+  const guide = textOf('docs/guides/run-a-node.md');
 
   it('explains every member of the configuration', () => {
     for (const member of Object.keys(configSchema.entries)) expect(guide).toContain(`\`${member}\``);

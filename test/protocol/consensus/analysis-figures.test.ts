@@ -6,7 +6,7 @@ import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { SimulationReport } from '../../../src/report/model/report.js';
 import { simulationReport } from '../../../src/sim/run/generated-run.js';
 
-const text = readFileSync(new URL('../../../docs/complexity.md', import.meta.url), 'utf8');
+const text = readFileSync(new URL('../../../docs/old/complexity.md', import.meta.url), 'utf8');
 /** Lines that are broken for their length, made one. */
 const prose = text.replaceAll(/\s+/g, ' ');
 
@@ -28,7 +28,7 @@ function rowOf(mode: StatisticsMode, report: SimulationReport): string {
 const withAdversary = (adversary: string, seed: number): Promise<SimulationReport> =>
   simulationReport({ banks: 4, records: 200, adversaries: [adversary], seed });
 
-describe('the figures of docs/complexity.md', () => {
+describe('the figures of docs/old/complexity.md', () => {
   it.each(STATISTICS_MODES)('are those of a run of four banks, statistics: %s', async (statistics) => {
     const report = await simulationReport({ banks: 4, records: 1000, statistics });
     const row = text.split('\n').find((line) => line.startsWith(`| 4 | 1 | ${statistics} |`));

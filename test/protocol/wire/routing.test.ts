@@ -349,12 +349,12 @@ describe('a real bank follows the routing table', () => {
   });
 });
 
-it('the table in docs/protocol.md equals the one in the code', () => {
+it('the table in docs/reference/protocol.md equals the one in the code', () => {
   const cell = (route: Route): string =>
     route.action === 'buffer' && route.store !== 'messages' ? `buffer (${route.store})` : route.action;
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   const head = line(['message', ...ROUTING_PHASES.map((phase) => `\`${phase}\``)]);
-  const text = textOf('docs/protocol.md');
+  const text = textOf('docs/reference/protocol.md');
   const [, , ...rows] = text.slice(text.indexOf(head)).split('\n\n')[0]!.split('\n');
   expect(rows).toEqual(TYPES.map((type) => line([`\`${type}\``, ...ROUTES[type].map(cell)])));
 });

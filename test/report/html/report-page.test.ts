@@ -54,7 +54,7 @@ describe('the page', () => {
   });
 
   it('has no section and no bank state that the guide does not explain', () => {
-    const guide = readFileSync(join(import.meta.dirname, '../../../docs/reading-a-report.md'), 'utf8');
+    const guide = readFileSync(join(import.meta.dirname, '../../../docs/guides/read-a-report.md'), 'utf8');
     const explained = [...guide.matchAll(/^## (.*)$/gm)].flatMap(([, heading]) => [
       heading!,
       ...heading!.split(', '),
