@@ -85,7 +85,11 @@ export function load(app) {
 
   renderer.hooks.on('content.end', ({ page, urlTo }) => {
     if (page.url !== 'modules.html') return undefined;
-    const { document } = order.find(({ name }) => name === 'docs/stability');
+    const document = order.find(({ name }) => name.endsWith('/stability'))?.document;
+    if (!document) {
+      logger.warn('modules.html links to stability.md, which is not in the site: see tools/site/theme.mjs');
+      return undefined;
+    }
     const link = element('a', { href: urlTo(document) }, 'stable or experimental');
     return element('p', null, 'Each module is an import path. Every name in it is marked as ', link, '.');
   });
