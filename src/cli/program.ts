@@ -33,6 +33,10 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Simulate a consortium with generated data and Byzantine banks.',
     load: () => import('./commands/simulate.js'),
   },
+  sweep: {
+    summary: 'Compare bytes with naive broadcast over a grid of settings.',
+    load: () => import('./commands/sweep.js'),
+  },
   decide: {
     summary: 'Simulate a vote among banks to approve or reject a question.',
     load: () => import('./commands/decide.js'),

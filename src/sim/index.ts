@@ -26,6 +26,7 @@ export type {
   StatisticsReport,
   Timeline,
 } from '../report/model/report.js';
+export type { SweepResult, SweepRow } from '../report/model/sweep.js';
 export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
@@ -58,3 +59,5 @@ export {
   type TestConsortium,
   type TestConsortiumOptions,
 } from './run/test-consortium.js';
+export type { SweepOptions } from './sweep/grid.js';
+export { sweep } from './sweep/sweep.js';

@@ -189,6 +189,30 @@ export function writeFile(path: string, content: string): void {
 }
 
 /**
+ * Like {@link writeFile} for several files, given by path. All are written under temporary names before the first
+ * is renamed, so a full disk leaves every old file as it was.
+ * @throws `OUTPUT_FAILED`
+ */
+export function writeFiles(files: ReadonlyMap<string, string>): void {
+  for (const path of files.keys()) expectFile(path);
+  deferSignals();
+  const staged = [...files].map(([path, content]) => {
+    const target = followLinks(path);
+    return { path, content, target, temporary: temporaryBeside(target) };
+  });
+  try {
+    for (const { path, content, temporary } of staged) asOutput(path, () => writeSynced(temporary, content));
+    for (const { path, target, temporary } of staged)
+      asOutput(path, () => {
+        renameSync(temporary, target);
+        syncDirectory(dirname(target));
+      });
+  } finally {
+    for (const { temporary } of staged) rmSync(temporary, { force: true });
+  }
+}
+
+/**
  * Creates or replaces one file atomically. A symbolic link is followed.
  * @throws `OUTPUT_FAILED`
  */

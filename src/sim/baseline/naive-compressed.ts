@@ -39,7 +39,7 @@ function isSmall({ datasets }: NaiveOptions): boolean {
  * Compresses with the smallest window that holds the message. Setting up a larger window takes ten times as
  * long as compressing a small dataset.
  */
-function brotli(zlib: NodeZlib, message: Uint8Array): Uint8Array {
+export function brotli(zlib: NodeZlib, message: Uint8Array): Uint8Array {
   const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_LGWIN } = zlib.constants;
   // A window has 2^bits − 16 bytes, for 10 to 24 bits.
   const bits = Math.min(24, Math.max(10, Math.ceil(Math.log2(message.length + 16))));

@@ -135,6 +135,8 @@ export interface GenerateEpochsOptions extends GenerateOptions {
    * new records.
    */
   readonly change?: number;
+  /** Supplies the true table of the first epoch. All calls that share a cache must have the same seed and `absence`. */
+  readonly truths?: TruthCache | undefined;
 }
 
 /**
@@ -155,8 +157,8 @@ export function generateEpochs(options: GenerateEpochsOptions): GeneratedDataset
   let last: Truth | undefined;
   return Array.from({ length: epochs }, (_, epoch) => {
     const own = { ...options, random: options.random.fork(`data/${epoch}`) };
-    last =
-      last && change !== undefined ? changeTruth(last, change, own.random.fork('changes')) : drawTruth(own);
+    if (last === undefined) last = options.truths?.get(own) ?? drawTruth(own);
+    else last = change === undefined ? drawTruth(own) : changeTruth(last, change, own.random.fork('changes'));
     return datasetsOf(last, own);
   });
 }
@@ -165,6 +167,20 @@ export function generateEpochs(options: GenerateEpochsOptions): GeneratedDataset
 interface Truth {
   readonly rows: readonly Value[][];
   readonly truth: Dataset;
+}
+
+/**
+ * Keeps the latest true table for further runs with the same seed. The table depends only on the seed and the number
+ * of records, not on the banks or their errors.
+ */
+export class TruthCache {
+  #latest: Truth | undefined;
+
+  /** Returns the table for these options, and draws it unless the latest one has as many records. */
+  get(options: GenerateOptions): Truth {
+    if (this.#latest?.rows.length !== options.records) this.#latest = drawTruth(options);
+    return this.#latest;
+  }
 }
 
 function drawTruth(options: GenerateOptions): Truth {

@@ -7,7 +7,7 @@ import { Random } from '../../protocol/local/random.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
-import { generateEpochs } from '../datasets/generate.js';
+import { generateEpochs, type TruthCache } from '../datasets/generate.js';
 import { naiveReport } from './naive-report.js';
 import {
   booleanOption,
@@ -78,9 +78,13 @@ const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true | 'internal'>> = 
 
 /**
  * Validates the options, generates the data, and draws the Byzantine banks.
+ * @param truths a cache of the true table, for several runs with the same seed
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
-export async function planGeneratedRun(options: GeneratedRunOptions): Promise<RunOptions> {
+export async function planGeneratedRun(
+  options: GeneratedRunOptions,
+  truths?: TruthCache,
+): Promise<RunOptions> {
   expectKnownOptions(options, OPTIONS);
   const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
   const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
@@ -117,6 +121,7 @@ export async function planGeneratedRun(options: GeneratedRunOptions): Promise<Ru
     random,
     honest,
     epochs,
+    truths,
     ...changing,
   });
   const epochDatasets = data.map(({ datasets }) => datasets);

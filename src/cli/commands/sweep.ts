@@ -1,0 +1,111 @@
+import { availableParallelism } from 'node:os';
+import { resolve } from 'node:path';
+import { type Command, InvalidArgumentError } from 'commander';
+import { MAX_BANKS } from '../../protocol/config/manifest.js';
+import { PROFILES } from '../../protocol/config/parameters.js';
+import { sweepResult } from '../../report/model/sweep.js';
+import { sweepLines } from '../../report/sweep/lines.js';
+import { sweepPage } from '../../report/sweep/page.js';
+import { failureInWords, sweepCsv } from '../../report/sweep/words.js';
+import { label } from '../../report/terminal/layout.js';
+import { isSound } from '../../report/text/findings.js';
+import { planGrid, type SweepOptions } from '../../sim/sweep/grid.js';
+import { usageError } from '../../system/errors.js';
+import { expectFile, writeFiles } from '../../system/output.js';
+import { commandLine, decimalNumber, oneOf, wholeNumber } from '../options.js';
+import { type JsonFlag, printPage, warn } from '../output.js';
+import { progressOn } from '../progress.js';
+import { measureInThreads } from '../sweep/threads.js';
+
+interface SweepFlags extends Omit<SweepOptions, 'onProgress'>, JsonFlag {
+  readonly threads?: number;
+  readonly csv?: string;
+  readonly report?: string;
+}
+
+/** Defines `concordat sweep`, which measures the bytes of an epoch at every point of a grid of settings. */
+export function define(command: Command): void {
+  const shares = listOf(decimalNumber(0, 1));
+  command
+    .option('--banks <n,…>', 'numbers of banks (default: 4,7,10)', listOf(wholeNumber(2, MAX_BANKS)))
+    .option(
+      '--records <n,…>',
+      'numbers of records, without thousands separators (default: 10,100,1000)',
+      listOf(wholeNumber(1, 10_000_000)),
+    )
+    .option(
+      '--divergence <share,…>',
+      'shares of keys on which one honest bank has an error (default: 0.01)',
+      shares,
+    )
+    .option(
+      '--disputed <share,…>',
+      'shares of keys with so many honest errors that no version settles (default: 0)',
+      shares,
+    )
+    .option(
+      '--profile <name,…>',
+      'privacy profiles: shared, private (default: shared)',
+      listOf(oneOf(PROFILES)),
+    )
+    .option(
+      '--adversary <name,…>',
+      'none, or strategies from `simulate --list-adversaries`; each gets its own runs, in which f banks follow it (default: none)',
+      listOf(String),
+    )
+    .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
+    .option('--threads <n>', 'runs at the same time (default: the number of cores)', wholeNumber(1, 256))
+    .option('--force', 'run a grid that is estimated to take more than ten minutes of processor time')
+    .option('--csv <file.csv>', 'write one line for each run')
+    .option('--report <file.html>', 'write a page with plots')
+    .option('--json', 'print the rows and the break-even points as JSON')
+    .action(run);
+}
+
+/** Returns a parser of comma-separated values, whose errors name the bad value. A repeated option accumulates. */
+function listOf<T>(parse: (text: string) => T): (text: string, earlier?: readonly T[]) => readonly T[] {
+  const parseItem = (item: string): T => {
+    if (item === '') throw new InvalidArgumentError('A value of the list is empty.');
+    try {
+      return parse(item);
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError)) throw error;
+      throw new InvalidArgumentError(error.message.replace(/^It/, () => `The value "${item}"`));
+    }
+  };
+  return (text, earlier = []) => [...earlier, ...text.split(',').map((item) => parseItem(item.trim()))];
+}
+
+async function run({ threads, csv, report, json = false, ...options }: SweepFlags): Promise<void> {
+  const paths = [csv, report].filter((path) => path !== undefined);
+  for (const path of paths) expectFile(path);
+  if (paths.length === 2 && resolve(paths[0]!) === resolve(paths[1]!))
+    usageError('--csv and --report name the same file');
+  const grid = planGrid(options);
+  const progress = progressOn(process.stderr);
+  const show = (done: number): void => progress.show(`${done} of ${grid.points.length} runs done`);
+  show(0);
+  const rows = await measureInThreads(grid, threads ?? availableParallelism(), show).finally(progress.clear);
+  const result = sweepResult(grid.seed, rows);
+
+  const files = new Map<string, string>();
+  if (csv !== undefined) files.set(csv, sweepCsv(result));
+  if (report !== undefined) {
+    const flags = Object.entries(options).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? value.join() : value,
+    ]);
+    files.set(report, sweepPage(result, commandLine('sweep', Object.fromEntries(flags), [])));
+  }
+  if (files.size > 0) writeFiles(files);
+  printPage({ json }, result, (paint) => [
+    ...sweepLines(result, paint),
+    ...paths.flatMap((path, i) =>
+      i === 0 ? ['', ...label('Written', path, paint)] : label('', path, paint),
+    ),
+  ]);
+  const failed = rows.find((row) => !isSound(row));
+  if (!failed) return;
+  warn(failureInWords(failed));
+  process.exitCode = 1;
+}

@@ -1,0 +1,42 @@
+import type { SweepRow } from '../../report/model/sweep.js';
+import { estimatedSeconds, type Grid } from '../../sim/sweep/grid.js';
+import { PointRunner } from '../../sim/sweep/point-runner.js';
+import { builtProgram, Thread } from '../../system/thread.js';
+
+/**
+ * Measures the points of a grid in at most `count` threads, and returns the rows in the grid's order. A row depends
+ * only on its point and the seed, so the number of threads does not change the result.
+ * @param onRow called with the number of finished points
+ */
+export async function measureInThreads(
+  { points, seed }: Grid,
+  count: number,
+  onRow: (done: number) => void,
+): Promise<SweepRow[]> {
+  // Points with the same number of records share a generated table. Long runs go first, so that threads end together.
+  const queue = [...points.entries()]
+    .sort(([, a], [, b]) => b.records - a.records || estimatedSeconds(b) - estimatedSeconds(a))
+    .values();
+  const rows: SweepRow[] = [];
+  let done = 0;
+  const drain = async (measure: PointRunner['measure']): Promise<void> => {
+    for (const [index, point] of queue) {
+      rows[index] = await measure(point);
+      onRow(++done);
+    }
+  };
+  const needed = Math.min(count, points.length);
+  if (needed === 1) {
+    const runner = new PointRunner(seed);
+    await drain((point) => runner.measure(point));
+    return rows;
+  }
+  const program = builtProgram('cli/sweep/worker.js');
+  const threads = Array.from({ length: needed }, () => new Thread(program, { workerData: seed }));
+  try {
+    await Promise.all(threads.map((thread) => drain((point) => thread.request(point))));
+  } finally {
+    await Promise.all(threads.map((thread) => thread.terminate()));
+  }
+  return rows;
+}

@@ -1,0 +1,97 @@
+import type { SweepAxis, SweepResult, SweepRow } from '../model/sweep.js';
+import { PAGE_WIDTH, wrapped } from '../terminal/layout.js';
+import type { Paint } from '../terminal/paint.js';
+import { isSound } from '../text/findings.js';
+import { byteSize } from '../text/numbers.js';
+import {
+  baselineFindings,
+  failureInWords,
+  gridInWords,
+  OPRF_NOTE,
+  settingsInWords,
+  settingValue,
+  varyingAxes,
+} from './words.js';
+
+/** The most break-even points that are printed for one baseline. The page and the JSON have all. */
+const MAX_BREAK_EVENS = 9;
+/** The most settings that get a column. Any others head a table of their own, so that a table fits the page. */
+const MAX_SETTING_COLUMNS = 2;
+
+/** A column of the table: its title, and the text of a row. */
+type Column = readonly [title: string, text: (row: SweepRow) => string];
+
+const size = (bytes: number | null): string => (bytes === null ? '' : byteSize(bytes));
+
+const MEASURES: readonly Column[] = [
+  ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(row.bytes)}`],
+  ['naive', (row) => size(row.naiveBytes)],
+  ['compressed', (row) => size(row.naiveCompressedBytes)],
+  ['hub', (row) => size(row.hubBytes)],
+  ['bound', (row) => size(row.lowerBoundBytes)],
+  ['rounds', (row) => String(row.rounds)],
+];
+
+/** Formats a sweep for a terminal: the tables of bytes, the break-even points, and any runs that failed. */
+export function sweepLines(result: SweepResult, paint: Paint): string[] {
+  const { rows } = result;
+  const failed = rows.filter((row) => !isSound(row));
+  const findings = baselineFindings(result).flatMap(({ summary, breakEvens }) => {
+    const more = breakEvens.length - MAX_BREAK_EVENS;
+    const listed = breakEvens.slice(0, MAX_BREAK_EVENS);
+    if (more > 0) listed.push(`and at ${more} more places, which --json and --report list`);
+    return [...paragraph(summary), ...listed.flatMap(item)];
+  });
+  return [
+    '',
+    `  ${paint.bold('Bytes sent by all banks together')}`,
+    ...paragraph(gridInWords(result)),
+    ...tables(rows, paint),
+    '',
+    ...paragraph(
+      'naive: every bank sends its dataset to every other bank. compressed: the same with brotli. hub: every bank uploads its compressed dataset to a trusted hub, which returns corrections. bound: these corrections alone, the lower bound.',
+    ).map((line) => paint.dim(line)),
+    ...(rows.some(({ oprfBytes }) => oprfBytes > 0) ? ['', ...paragraph(OPRF_NOTE)] : []),
+    '',
+    ...findings,
+    '',
+    ...(failed.length === 0
+      ? paragraph('✔ In every run the honest banks agreed, and no guarantee was violated.')
+      : [...paragraph('✘ These runs failed:'), ...failed.map(failureInWords).flatMap(item)]),
+  ];
+}
+
+const paragraph = (text: string): string[] => wrapped(text, PAGE_WIDTH - 2).map((line) => `  ${line}`);
+
+const item = (text: string): string[] =>
+  wrapped(text, PAGE_WIDTH - 6).map((line, i) => `    ${i === 0 ? '-' : ' '} ${line}`);
+
+function tables(rows: readonly SweepRow[], paint: Paint): string[] {
+  const varying = varyingAxes(rows);
+  const inColumns: readonly SweepAxis[] = varying
+    .filter((axis) => axis !== 'profile' && axis !== 'adversary')
+    .slice(-MAX_SETTING_COLUMNS);
+  const inHeadings = varying.filter((axis) => !inColumns.includes(axis));
+  const groups = new Map<string, SweepRow[]>();
+  for (const row of rows) {
+    const heading = settingsInWords(row, inHeadings);
+    if (!groups.has(heading)) groups.set(heading, []);
+    groups.get(heading)!.push(row);
+  }
+  const settings = inColumns.map((axis): Column => [axis, (row) => settingValue(row, axis)]);
+  return [...groups].flatMap(([heading, own]) => {
+    const oprf: Column[] = own[0]!.profile === 'private' ? [['OPRF', (row) => size(row.oprfBytes)]] : [];
+    const lines = table([...settings, ...MEASURES, ...oprf], own, paint);
+    return ['', ...(heading === '' ? [] : paragraph(heading).map((line) => paint.bold(line))), ...lines];
+  });
+}
+
+function table(columns: readonly Column[], rows: readonly SweepRow[], paint: Paint): string[] {
+  const cells = [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];
+  const widths = columns.map((_, c) => cells.reduce((most, line) => Math.max(most, line[c]!.length), 0));
+  const fitsWideGaps = widths.reduce((sum, width) => sum + width + 2, 0) <= PAGE_WIDTH;
+  return cells.map((line, i) => {
+    const text = line.map((cell, c) => cell.padStart(widths[c]!)).join(fitsWideGaps ? '  ' : ' ');
+    return `  ${i === 0 ? paint.dim(text) : text}`;
+  });
+}

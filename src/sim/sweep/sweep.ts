@@ -1,0 +1,38 @@
+// A sweep runs the simulator at every point of a grid. `grid.ts` lists the points and `point-runner.ts` measures one.
+import { type SweepResult, type SweepRow, sweepResult } from '../../report/model/sweep.js';
+import { planGrid, type SweepOptions } from './grid.js';
+import { PointRunner } from './point-runner.js';
+
+/**
+ * Simulates one epoch for every combination of the given settings, and compares its bytes with naive broadcast,
+ * compressed broadcast, a trusted hub and the lower bound. The result names the break-even points within the grid.
+ *
+ * Each row has the figures that {@link simulate} reports for the same settings and seed, and the same checker
+ * watches the guarantees. The runs occupy the calling thread one after another; the command `concordat sweep`
+ * spreads them over all cores.
+ *
+ * @throws `OPTION_INVALID`, also for a grid that is too large without `force`; `ADVERSARY_UNKNOWN`
+ * @example Find the size of a table below which naive broadcast sends less
+ * ```ts
+ * import { sweep } from 'concordat/sim';
+ *
+ * const { rows, breakEvens } = await sweep({ banks: [4], records: [10, 100] });
+ * console.log(rows.map((row) => row.bytes < row.naiveBytes)); // [ false, true ]
+ * console.log(breakEvens[0]?.loses.records, breakEvens[0]?.wins.records); // 10 100
+ * ```
+ * @category Simulating
+ * @stable
+ */
+export async function sweep(options: SweepOptions = {}): Promise<SweepResult> {
+  const { points, seed } = planGrid(options);
+  const runner = new PointRunner(seed);
+  const rows: SweepRow[] = [];
+  let done = 0;
+  options.onProgress?.(done, points.length);
+  // Points with the same number of records follow each other, because they share the generated table.
+  for (const [index, point] of [...points.entries()].sort(([, a], [, b]) => a.records - b.records)) {
+    rows[index] = await runner.measure(point);
+    options.onProgress?.(++done, points.length);
+  }
+  return sweepResult(seed, rows);
+}
