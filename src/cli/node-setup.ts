@@ -188,7 +188,7 @@ interface InitFlags {
  * The shape of consortium.json. Each bank builds the proposal from its own copy, so none signs terms that it
  * was merely sent.
  */
-const consortiumSchema = strictSection({
+export const consortiumSchema = strictSection({
   schema: v.optional(v.string('must be the name of a file')),
   banks: v.lazy((banks) =>
     Array.isArray(banks)
@@ -481,7 +481,7 @@ async function signSuccessor(
   const { exchange, epoch, address, lostShare } = flags;
   if (!keys.keystore)
     usageError(
-      'this command needs the bank’s keystore; with a signer, follow "Another manifest" in docs/guides/run-a-node.md',
+      'this command needs the bank’s keystore; with a signer, follow "Change the schema or other terms" in docs/guides/members.md',
     );
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))

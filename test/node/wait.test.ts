@@ -27,7 +27,6 @@ const datasetOf = (bank: number) => sampleDataset({ [bank]: 7 });
 
 it('a node stays up for a message longer than a bank waits that learns that the epoch is sealed', () => {
   const { manifest } = fixture;
-  // docs/old/operations.md has both figures.
   expect(lingerMs(manifest)).toBe(58 * manifest.parameters.delta);
   const ten = { faults: 3, parameters: manifest.parameters };
   expect(lingerMs(ten as Manifest)).toBe(88 * manifest.parameters.delta);

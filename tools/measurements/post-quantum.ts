@@ -1,4 +1,4 @@
-// Measures the post-quantum signature schemes, and prints the table of docs/guides/post-quantum.md.
+// Measures the post-quantum signature schemes, and prints a table of their sizes and times.
 //
 //   node tools/run.mjs tools/measurements/post-quantum.ts [RUNS_OF_SLH_DSA=5]
 import assert from 'node:assert/strict';

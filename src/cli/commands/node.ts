@@ -15,7 +15,8 @@ import { keystoreTerminal } from '../secret-input.js';
 
 const HELP = `
 Without a subcommand it runs the node: concordat node --config node.json
-docs/guides/run-a-node.md covers everything from setup to the second epoch.`;
+Start with docs/tutorials/four-nodes.md; docs/reference/configuration.md lists
+every setting.`;
 
 /** `concordat node`: sets up, checks and runs one bank as a service. */
 export function define(command: Command): void {

@@ -5,7 +5,7 @@
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import type { Transport } from './transport.js';
 
-/** The channels. A channel's byte is its index, so new ones go at the end. docs/guides/links.md describes each. */
+/** The channels. A channel's byte is its index, so new ones go at the end. */
 export const CHANNELS = [
   'epochs',
   'oprf',

@@ -1,5 +1,4 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
@@ -10,16 +9,20 @@ import { readSetupFile } from '../../../src/node/setup/bank-files.js';
 import { dkgOf } from '../../../src/protocol/config/manifest-proposal.js';
 import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { concordat, ROOT, refusal } from '../built.js';
+import { blocksOf, textOf } from '../../package/documents.js';
+import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const guide = readFileSync(join(ROOT, 'docs/guides/oprf-key.md'), 'utf8');
-const [SETUP = [], REFRESH = [], RECONFIGURATION = [], VERIFY = []] = guide
-  .split('```sh')
-  .slice(1)
-  .map((part): string[] => part.replaceAll('../', '').match(/(?<=^concordat ).*/gm)!);
+const guide = textOf('docs/guides/oprf-key.md');
+/** Returns the arguments of the `concordat` commands in a guide, as one list for each block that has any. */
+const commandsIn = (text: string): string[][] =>
+  blocksOf(text)
+    .map(({ code }) => code.replaceAll('../', '').match(/(?<=^concordat ).*/gm))
+    .filter((commands) => commands !== null);
+const [SETUP = [], REFRESH = [], VERIFY = []] = commandsIn(guide);
+const [RECONFIGURATION = []] = commandsIn(textOf('docs/guides/members.md'));
 const created = new Folder();
 const folders = [created];
 let folder = created;

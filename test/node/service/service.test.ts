@@ -16,7 +16,7 @@ import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
-import { configSchema, formatProblem } from '../../../src/node/service/config.js';
+import { formatProblem } from '../../../src/node/service/config.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import {
@@ -423,12 +423,8 @@ describe('node check', () => {
   );
 });
 
-describe('the guide to running a bank', () => {
-  const guide = textOf('docs/guides/run-a-node.md');
-
-  it('explains every member of the configuration', () => {
-    for (const member of Object.keys(configSchema.entries)) expect(guide).toContain(`\`${member}\``);
-  });
+describe('the tutorial with four nodes', () => {
+  const guide = textOf('docs/tutorials/four-nodes.md');
 
   // On free ports, with a cheap keystore, and in one process. The installation is that of test/package.
   it('leads four banks to the second epoch in twelve commands', async ({ onTestFinished }) => {
