@@ -1,6 +1,6 @@
 /**
  * Sync: how a bank catches up with the others after it was offline, was cut off, or lost its write-ahead log
- * (amnesia). It is our own construction; docs/reference/protocol.md has the arguments.
+ * (amnesia). It is our own construction; docs/reference/protocol.md, "Catching up", specifies it.
  *
  * `HistorySync` downloads and verifies sealed epochs, or skips to a checkpoint that f + 1 banks offer.
  * `EpochSync` decides when the bank adopts them, and when a bank with amnesia may sign again. `DraftFetcher`

@@ -2,7 +2,7 @@
  * Decides whether a replica may vote from the store on which it is opened. An empty store belongs either to a
  * new replica or to one that lost its disk, and only the first may vote at once. The operator can say which it
  * is. Otherwise the replica asks its peers whether they know it, much as a new etcd member asks whether it has
- * been bootstrapped before. "Rejoining" in docs/reference/replication.md states what the answers can and cannot show.
+ * been bootstrapped before. "Limits" in docs/explanation/replication-security.md states when the answers mislead.
  */
 
 import { ConcordatError } from '../../crypto/encoding/error.js';

@@ -2,8 +2,8 @@
  * A replica's way from one manifest to the next, by stop-and-restart reconfiguration (Lamport, Malkhi and
  * Zhou, "Reconfiguring a State Machine", 2010). A quorum of consents closes the log, the engine certifies a
  * final checkpoint, and a fresh engine continues from it under the successor. This file checks a successor,
- * keeps the final checkpoints, and exchanges them over the successor's links. docs/reference/replication.md has the
- * argument.
+ * keeps the final checkpoints, and exchanges them over the successor's links. The argument is in
+ * docs/explanation/replication-security.md.
  */
 
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';

@@ -13,7 +13,7 @@
  * - The leader stays until the operations log finds that it censors a bank or is too slow.
  *
  * height.ts decides one block, view-synchronizer.ts picks the leader, block-sync.ts serves lagging replicas,
- * and checkpoints.ts decides what may be pruned. See docs/old/linear.md for the costs and the argument.
+ * and checkpoints.ts decides what may be pruned. docs/explanation/replication-security.md has the argument.
  */
 
 import { encode } from '../../crypto/encoding/encoding.js';

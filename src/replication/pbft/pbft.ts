@@ -11,7 +11,8 @@
  * - Timeouts double every f + 1 failed views, not with each.
  * - The optimizations of §5 are left out: MACs, tentative execution and read-only requests.
  *
- * Read statements.ts, ordering.ts, new-view.ts and view-change.ts first. See docs/old/pbft.md for the argument.
+ * Read statements.ts, ordering.ts, new-view.ts and view-change.ts first. The argument is in
+ * docs/explanation/replication-security.md.
  */
 
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
@@ -282,7 +283,8 @@ class PbftEngine implements Engine {
   /**
    * Ends the abstention once the stable checkpoint covers every forgotten vote, and a later index is decided.
    * That decision shows in which view a quorum voted after the loss. A forgotten view change can be for the
-   * next view at most, so this replica votes from that view on. See "Rejoining" in docs/old/pbft.md.
+   * next view at most, so this replica votes from that view on. See "Why rejoining is safe" in
+   * docs/explanation/replication-security.md.
    */
   #rejoin(): void {
     const { wal } = this.context;

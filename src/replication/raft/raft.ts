@@ -11,7 +11,7 @@
  * - A replica that kept its log but lost its state asks the leader for a checkpoint, or all replicas if there
  * is no leader. It neither leads nor executes until it has the state.
  * - A replica that lost its log rejoins under the same index: it follows like a learner until a nonce of its
- * own is committed without it. See "Rejoining" in docs/reference/replication.md.
+ * own is committed without it. See "Why rejoining is safe" in docs/explanation/replication-security.md.
  * - Read leases, learners and membership changes are left out.
  */
 

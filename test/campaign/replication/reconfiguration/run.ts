@@ -170,7 +170,7 @@ export function runReconfiguration(
   /**
    * Consents to the next manifest when its time has come. A replica that has missed a whole manifest is reopened
    * under the latest one, and an impatient operator also reopens one that has only missed the end of its own.
-   * If every replica that had moved on has lost its store, that operator must go back, as docs/reference/replication.md says.
+   * If every replica that had moved on has lost its store, that operator must go back to the old manifest.
    */
   function operate(node: number, member: MemberNode, lateMs: number, isImpatient: boolean): void {
     world.after(OPERATOR_MS, () => operate(node, member, lateMs, isImpatient));
