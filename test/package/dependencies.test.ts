@@ -97,12 +97,4 @@ describe('what runs where', () => {
     expect((await loadSuite({ profile: 'private' })).ristretto.name).toBe('sodium');
     expect((await loadSuite({})).ristretto).toBe(nobleRistretto);
   });
-
-  it("every file that SECURITY.md names for the project's own constructions exists", () => {
-    const named = [...textOf('SECURITY.md').matchAll(/`((?:src|test|circuits)\/[^`]*)`/g)].map(
-      ([, path]) => path!,
-    );
-    expect(named.length).toBeGreaterThan(50);
-    expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-  });
 });

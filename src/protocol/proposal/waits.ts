@@ -38,7 +38,7 @@ interface TimedDraft {
  * Every wait of a view first runs for its usual multiple of Δ. After that it continues only for a bank whose
  * slices have arrived, and only until a deadline that is counted from the draft. Honest dealers send their
  * slices before they prove, so a bank that sends none costs no proving time, and the waits under one draft
- * share one `provingTime`. docs/explanation/security.md, "Time for proofs", has the argument.
+ * share one `provingTime`. docs/explanation/security-of-features.md has the argument.
  */
 export class ProofDeadlines {
   /** The drafts by digest in hex. */

@@ -7,7 +7,7 @@
  * the last round is a certificate. Hosts start new attempts themselves, and nothing forces a decision while
  * the banks disagree.
  *
- * lock.ts holds the safety rules, and docs/explanation/security.md has the argument.
+ * lock.ts holds the safety rules, and docs/explanation/security-of-features.md has the argument.
  */
 
 import { expectObject } from '../../crypto/encoding/argument.js';

@@ -226,7 +226,7 @@ export class BarrierSimulation {
 
   /**
    * Returns whether an honest bank is bound to a successor that its operator, or other operators, have taken
-   * back. Progress is not guaranteed then: see docs/explanation/security.md.
+   * back. Progress is not guaranteed then: see docs/explanation/security-of-features.md.
    */
   #isSplitByOperators(): boolean {
     const { checker, scenario } = this;

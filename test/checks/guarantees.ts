@@ -1,0 +1,861 @@
+// The checks that carry the arguments of docs/explanation/security.md.
+import type { Check, RedundantCheck } from './types.js';
+
+/** The checks of each guarantee, by its heading in the security argument. */
+export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
+  Agreement: [
+    {
+      rule: 'Every prepare vote, commit vote and timeout obeys the safety rules.',
+      attack: 'Two values are decided.',
+      code: { 'src/protocol/consensus/safety.ts': ['Safety'] },
+      tests: {
+        'test/protocol/consensus/safety.test.ts': [],
+        'test/model/removals.test.ts': ['without one rule of consensus'],
+      },
+      mutations: [
+        'lock-bypassed',
+        'justification-bypassed',
+        'first-phase-after-later-slot',
+        'second-phase-after-later-slot',
+        'votes-after-timeout',
+        'timeout-reports-nothing',
+        'certificate-of-another-view',
+      ],
+    },
+    {
+      rule: 'Signed statements and the lock are logged before anything is sent.',
+      attack: 'A crash makes a bank vote twice.',
+      code: {
+        'src/protocol/wire/write-ahead-log.ts': ['WriteAheadLog'],
+        'src/protocol/consensus/safety.ts': ['Safety.updateLock'],
+      },
+      tests: {
+        'test/protocol/wire/write-ahead-log.test.ts': [
+          'is made in the step that puts its statement into the log',
+          'refuses after a restart whatever it refused before',
+        ],
+        'test/protocol/consensus/safety.test.ts': ['locks what it is given to before it is signed'],
+      },
+      mutations: ['vote-before-persist', 'vote-not-persisted', 'log-not-restored', 'lock-not-persisted'],
+    },
+    {
+      rule: 'A quorum has ⌈(n + f + 1)/2⌉ banks.',
+      attack: 'Two quorums share only Byzantine banks.',
+      code: { 'src/protocol/config/quorum.ts': ['quorum'] },
+      tests: { 'test/protocol/config/quorum.test.ts': [], 'test/model/removals.test.ts': [] },
+      mutations: ['quorum-of-2f', 'quorum-of-half'],
+    },
+    {
+      rule: "A certificate's signers, electorate and aggregate signature are verified.",
+      attack: 'One bank passes for a quorum.',
+      code: { 'src/protocol/consensus/certificate.ts': ['verifyCertificate'] },
+      tests: {
+        'test/protocol/consensus/certificate.test.ts': [
+          'does not hold below a quorum, even of banks that all signed',
+          'does not hold with any field altered',
+        ],
+      },
+      mutations: ['signers-not-counted', 'bitmap-unchecked', 'certificate-unverified'],
+    },
+    {
+      rule: 'A timeout certificate includes the prepare certificate of its highest slot.',
+      attack: 'A leader hides a value that may be decided.',
+      code: { 'src/protocol/consensus/certificate.ts': ['verifyTimeoutCertificate'] },
+      tests: {
+        'test/protocol/consensus/certificate.test.ts': [
+          'does not hold without the certificate it speaks of, or with a lower or a forged one',
+        ],
+      },
+      mutations: ['highest-certificate-ignored', 'timeouts-not-counted'],
+    },
+    {
+      rule: 'Every signature covers the type, epoch, slot and consortium.',
+      attack: 'A signature is replayed elsewhere.',
+      code: { 'src/protocol/signing/statement.ts': ['statementDigest'] },
+      tests: { 'test/protocol/signing/statement.test.ts': [] },
+      mutations: ['phase-not-signed', 'epoch-not-signed', 'consortium-not-signed'],
+    },
+    {
+      rule: 'A seal needs 2f + 1 executors, a valid decision and valid evidence.',
+      attack: 'A collector publishes another result.',
+      code: { 'src/protocol/seal/check-seal.ts': ['checkSeal'] },
+      tests: {
+        'test/protocol/seal/seal.test.ts': ['needs 2f + 1 executors, and counts nobody else'],
+        'test/protocol/finalize/seal-builder.test.ts': [
+          'is refused by a bank when it does not hold, and changes nothing',
+        ],
+      },
+      mutations: ['seal-of-2f', 'seal-unverified'],
+    },
+    {
+      rule: 'Seals received through history sync are verified in full.',
+      attack: 'A peer gives a returning bank a false history.',
+      code: { 'src/protocol/seal/sealed-epoch.ts': ['extendChain'] },
+      tests: {
+        'test/protocol/sync/history-sync.test.ts': [
+          'is refused with any part of it altered, left out or exchanged',
+        ],
+        'test/campaign/epochs/campaign-unverified.test.ts': [],
+      },
+      mutations: ['sealed-epochs-unverified'],
+    },
+    {
+      rule: 'A bank that has signed a reconfiguration signs nothing more under the old manifest, and promises only a bounded time ahead.',
+      attack: 'Two manifests are in force at once.',
+      code: { 'src/protocol/wire/write-ahead-log.ts': ['WriteAheadLog', 'MAX_RECONFIGURATION_LEAD'] },
+      tests: {
+        'test/protocol/reconfiguration/reconfiguration.test.ts': ['a bank that lost its log'],
+        'test/protocol/wire/write-ahead-log.test.ts': [
+          'of a reconfiguration is the last one from its epoch on',
+          'of a reconfiguration is made again only after the epochs for which one may have been lost with a log',
+        ],
+        'test/campaign/epochs/recovery-campaign.test.ts': ['another manifest'],
+      },
+      mutations: ['reconfiguration-ignored'],
+    },
+    {
+      rule: 'A value is attested by a quorum of inputs, or was prepared before.',
+      attack: 'A leader has contents decided that nobody checked.',
+      code: {
+        'src/protocol/consensus/safety.ts': ['Safety.prepare'],
+        'src/protocol/proposal/view.ts': ['View'],
+      },
+      tests: {
+        'test/protocol/attacks/attacks.test.ts': [
+          'cannot have contents agreed that no input attested, by calling them a repetition',
+        ],
+      },
+      mutations: [],
+    },
+  ],
+  Integrity: [
+    {
+      rule: 'Evidence needs two valid signatures on conflicting statements for one slot.',
+      attack: 'An honest bank is accused.',
+      code: { 'src/protocol/evidence/evidence.ts': ['checkEvidence'] },
+      tests: {
+        'test/protocol/evidence/evidence.test.ts': [
+          'accuses nobody but the bank that signed both',
+          'is none of two requests, of which a bank may sign many',
+        ],
+      },
+      mutations: [
+        'evidence-unverified',
+        'epochs-in-conflict',
+        'slots-in-conflict',
+        'requests-in-conflict',
+        'one-statement-in-conflict',
+        'one-signature-of-two',
+      ],
+    },
+    {
+      rule: 'Evidence against a dealer uses only its own header, commitment, claims and slices.',
+      attack: 'A dealer is accused with parts from elsewhere.',
+      code: { 'src/protocol/evidence/slice-evidence.ts': ['sliceRefusal'] },
+      tests: {
+        'test/protocol/evidence/slice-evidence-honest.test.ts': ['an honest dealer'],
+        'test/sim/adversaries/evidence-forged.test.ts': [],
+      },
+      mutations: ['accusation-by-foreign-commitment'],
+    },
+    {
+      rule: "A bank's first commitment is remembered, whichever message carried it.",
+      attack: 'A bank commits to other data in every view without being accused.',
+      code: { 'src/protocol/evidence/equivocation-detector.ts': ['EquivocationDetector.observe'] },
+      tests: {
+        'test/sim/adversaries/two-commitments.test.ts': [],
+        'test/protocol/evidence/two-commitments.test.ts': [],
+      },
+      mutations: ['second-commitment-accepted'],
+    },
+    {
+      rule: 'A bank releases only slices under the agreed headers.',
+      attack: 'A dealer with two headers makes an honest bank look Byzantine.',
+      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.#releaseMessage'] },
+      tests: {},
+      mutations: ['release-under-other-header'],
+    },
+    {
+      rule: 'A VRF proof and its seed are under one signature.',
+      attack: 'A bank is accused with a proof for another seed.',
+      code: { 'src/protocol/evidence/proof-evidence.ts': ['badProofRefusal'] },
+      tests: {
+        'test/protocol/evidence/proof-evidence.test.ts': [
+          'is not what an honest bank signs, whatever is made of its words',
+        ],
+      },
+      mutations: ['proof-judged-by-another-seed'],
+    },
+    {
+      rule: "A bank that sees two drafts for one slot broadcasts the leader's signature.",
+      attack: 'A leader shows one input another draft.',
+      code: { 'src/protocol/proposal/proposal-tracker.ts': ['ProposalTracker.contradictedBy'] },
+      tests: { 'test/protocol/attacks/two-drafts.test.ts': [] },
+      mutations: [],
+    },
+    {
+      rule: 'A bank that has lost its log abstains.',
+      attack: 'The bank contradicts its earlier signatures.',
+      code: {
+        'src/protocol/wire/write-ahead-log.ts': ['WriteAheadLog.abstains'],
+        'src/protocol/sync/history-sync.ts': ['recoveryQuorum'],
+      },
+      tests: {
+        'test/protocol/sync/history-sync.test.ts': [
+          'begins nothing and answers nobody until enough others have told all they know',
+        ],
+      },
+      mutations: ['lost-log-ignored'],
+    },
+  ],
+  'Validity of the result': [
+    {
+      rule: 'A settled key needs enough support to have an honest majority.',
+      attack: 'Byzantine banks settle a key.',
+      code: { 'src/data/conflict/key-class.ts': ['settledBound'] },
+      tests: {
+        'test/data/conflict/key-class.test.ts': [
+          'has most of the honest holders behind its winner, whichever banks are Byzantine',
+        ],
+      },
+      mutations: ['settled-bound-off-by-one'],
+    },
+    {
+      rule: 'Closed versions show minimal digest prefixes.',
+      attack: 'A leader splits a settled key and has it closed.',
+      code: { 'src/data/conflict/withheld-digests.ts': ['areMinimalPrefixes'] },
+      tests: {
+        'test/data/conflict/withheld-digests.test.ts': [
+          'is taken apart and closed as one in dispute in no table',
+        ],
+      },
+      mutations: ['closed-versions-hidden-whole'],
+    },
+    {
+      rule: 'Each input checks its own column.',
+      attack: 'The table misstates what a bank holds.',
+      code: { 'src/data/conflict/conflict.ts': ['checkColumn'] },
+      tests: {
+        'test/protocol/proposal/draft-checks.test.ts': [
+          'is not attested by the banks whose column or commitment it misstates',
+        ],
+        'test/data/conflict/conflict.test.ts': ['an input that checks its column'],
+      },
+      mutations: ['column-unchecked'],
+    },
+    {
+      rule: 'Each input checks the root of the common set.',
+      attack: 'A leader hides a key on which inputs differ.',
+      code: { 'src/protocol/proposal/draft-checks.ts': ['checkDraft'] },
+      tests: {
+        'test/protocol/proposal/draft-checks.test.ts': [
+          'is attested by nobody when its header or a part of it is wrong',
+        ],
+      },
+      mutations: ['common-root-unchecked'],
+    },
+    {
+      rule: 'A fetched record must match its row.',
+      attack: 'A holder sends another record.',
+      code: { 'src/protocol/finalize/record-exchange.ts': ['RecordExchange.onRecords'] },
+      tests: {
+        'test/protocol/finalize/record-exchange.test.ts': [
+          'takes none but the winner, and asks the next holder',
+        ],
+      },
+      mutations: ['fetched-record-unchecked'],
+    },
+    {
+      rule: 'An omitted bank checks the common set that it fetched.',
+      attack: 'An input sends it other records.',
+      code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync.#finish'] },
+      tests: {
+        'test/protocol/finalize/common-records-sync.test.ts': [
+          'asks the next input when one gives it other records, garbage, or none',
+        ],
+      },
+      mutations: ['catch-up-unverified'],
+    },
+    {
+      rule: 'Withheld versions count as votes.',
+      attack: 'Byzantine banks withhold versions to tip a majority.',
+      code: { 'src/data/resolve/claims.ts': ['ResolveContext.withheld'] },
+      tests: {
+        'test/data/resolve/resolve.test.ts': [
+          'nor blocked, by f Byzantine banks that show or withhold theirs',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'Decoded fragments are encoded again and compared with the root.',
+      attack: 'A dispersal opens to different payloads at different banks.',
+      code: { 'src/crypto/slices/open.ts': ['open'] },
+      tests: {
+        'test/protocol/dispersal/slice-check.test.ts': ['of no codeword open to nothing, whichever are used'],
+      },
+      mutations: ['code-not-checked-again'],
+    },
+    {
+      rule: "A dispersal's shape, degree and statistics commitment are checked.",
+      attack: "A dealer's slices open to fewer banks, or share other statistics than it committed to.",
+      code: { 'src/protocol/dispersal/slice-check.ts': ['acceptSlices'] },
+      tests: { 'test/protocol/dispersal/slice-check.test.ts': ['a header'] },
+      mutations: ['share-unchecked'],
+    },
+    {
+      rule: 'Opened records must match the claims in the header.',
+      attack: 'A dealer opens other versions than its column lists.',
+      code: { 'src/protocol/dispersal/slice-payload.ts': ['checkPayload'] },
+      tests: {
+        'test/protocol/dispersal/slice-check.test.ts': [
+          'show a record in another version than claimed as the contradiction it is',
+        ],
+      },
+      mutations: ['claims-unchecked'],
+    },
+    {
+      rule: 'Agreed slices and summed dealers need a quorum of lists.',
+      attack: 'Byzantine banks remove a dealer, or add one whose slices too few banks hold.',
+      code: { 'src/protocol/proposal/draft.ts': ['agreedFrom'] },
+      tests: {
+        'test/protocol/proposal/draft-value.test.ts': ['what is agreed of lists that differ'],
+        'test/model/slices.test.ts': [],
+      },
+      mutations: ['attestations-from-fewer', 'summed-from-fewer'],
+    },
+    {
+      rule: 'Released slices must match the root and the commitments.',
+      attack: 'Forged fragments displace true ones.',
+      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
+      tests: { 'test/protocol/dispersal/slice-reconstructor.test.ts': ['are passed over'] },
+      mutations: ['sum-unchecked'],
+    },
+  ],
+  Confidentiality: [
+    {
+      rule: 'Records go only to banks that are entitled to them.',
+      attack: 'A bank requests records that it must not have.',
+      code: { 'src/protocol/finalize/record-exchange.ts': ['RecordExchange.onFetch'] },
+      tests: {
+        'test/protocol/finalize/record-exchange.test.ts': [
+          'hands out nothing disputed, nothing unvouched, and nothing it does not hold as the result has it',
+        ],
+        'test/protocol/dispersal/closed-rows.test.ts': [],
+      },
+      mutations: ['records-without-entitlement', 'common-records-to-inputs'],
+    },
+    {
+      rule: 'Under `private`, a key needs 2f + 1 holders to be disclosed.',
+      attack: 'Byzantine banks claim a key in order to obtain its record.',
+      code: { 'src/data/conflict/disclosure.ts': ['planDisclosures'] },
+      tests: {
+        'test/data/conflict/disclosure.test.ts': ['closes a settled or disputed key with fewer holders'],
+        'test/sim/confidentiality/private-profile.test.ts': [
+          'reach nobody under private',
+          'stay hidden from the other two under private',
+        ],
+      },
+      mutations: [
+        'threshold-low-two-new-views',
+        'threshold-low-listed-keys',
+        'threshold-low-bilateral',
+        'threshold-one-short',
+      ],
+    },
+    {
+      rule: 'Under `private`, only OPRF outputs are sent in place of digests.',
+      attack: 'Each member runs a dictionary attack when it leads.',
+      code: { 'src/data/oprf/element-cache.ts': ['oprfDataset'] },
+      tests: {
+        'test/sim/confidentiality/private-profile.test.ts': ['recover no record of the others under private'],
+      },
+      mutations: ['private-plain-digests'],
+    },
+    {
+      rule: 'Under `private`, no statistics are opened by default.',
+      attack: 'A member subtracts totals to isolate a bank or a value.',
+      code: { 'src/protocol/config/parameters.ts': ['defaultStatistics'] },
+      tests: {
+        'test/sim/confidentiality/private-profile.test.ts': [
+          'to a member that subtracts two epochs',
+          'to a leader that leaves one bank out',
+        ],
+      },
+      mutations: ['private-opens-totals'],
+    },
+    {
+      rule: 'A leader that is proven Byzantine gets no symbols.',
+      attack: 'A leader collects sketches in an abandoned view.',
+      code: { 'src/protocol/proposal/view.ts': ['View'] },
+      tests: { 'test/protocol/runs.test.ts': ['keep every guarantee'] },
+      mutations: ['sketch-to-proven-leader', 'symbols-to-proven-leader', 'inclusion-request-to-proven-bank'],
+    },
+    {
+      rule: "Each bank's disclosure rate limit is enforced.",
+      attack: 'Byzantine banks make a bank disperse without bound.',
+      code: { 'src/data/conflict/disclosure.ts': ['planDisclosures'] },
+      tests: {
+        'test/data/conflict/disclosure.test.ts': ['never makes a bank disclose more than its rate limit'],
+      },
+      mutations: ['rate-limit-ignored', 'rate-limit-one-too-many', 'too-many-dealers'],
+    },
+    {
+      rule: "Claims that never open lower a bank's rate limit.",
+      attack: 'A Byzantine bank causes the same work in every epoch at no cost.',
+      code: { 'src/protocol/config/chain.ts': ['nextChain'] },
+      tests: {
+        'test/protocol/config/chain.test.ts': ['owe as many records'],
+        'test/sim/adversaries/disclosure.test.ts': ['has so much less of its rate limit'],
+      },
+      mutations: ['penalties-forgotten'],
+    },
+    {
+      rule: 'The table shows no digest of a closed version.',
+      attack: 'An attacker tests guesses against the table.',
+      code: { 'src/data/conflict/withheld-digests.ts': ['shownVersions'] },
+      tests: { 'test/data/conflict/withheld-digests.test.ts': ['shows no digest'] },
+      mutations: ['closed-versions-shown'],
+    },
+    {
+      rule: 'A bank forwards new evidence to the next f + 1 banks.',
+      attack: 'A Byzantine bank shows its fault to one bank only, so that no seal records it.',
+      code: { 'src/protocol/evidence/evidence-pool.ts': ['EvidencePool.onEvidence'] },
+      tests: {
+        'test/protocol/evidence/evidence-pool.test.ts': [
+          'a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it',
+        ],
+      },
+      mutations: ['evidence-not-forwarded'],
+    },
+    {
+      rule: 'An invalid signature does not displace a valid one on the same statement.',
+      attack: 'A double vote hides behind a badly signed first vote.',
+      code: { 'src/protocol/evidence/equivocation-detector.ts': ['EquivocationDetector.observe'] },
+      tests: {
+        'test/protocol/evidence/evidence.test.ts': [
+          'proves a double vote though the first vote came with a signature that does not hold, before it came with one',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'Slices are released only after the decision, and statistics only as a sum.',
+      attack: "Byzantine banks read undecided records or one bank's statistics.",
+      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor'] },
+      tests: {
+        'test/protocol/dispersal/slice-reconstructor.test.ts': [
+          'are given back by nobody before the inputs are agreed, whoever asks',
+        ],
+        'test/sim/confidentiality/confidentiality.test.ts': ['what any f banks can read'],
+      },
+      mutations: ['release-before-commit', 'slices-of-others'],
+    },
+  ],
+  Inclusion: [
+    {
+      rule: 'A proposal needs the attestations of a quorum.',
+      attack: 'A leader and its accomplices attest a draft alone.',
+      code: { 'src/protocol/proposal/attestations.ts': ['verifyAttestations'] },
+      tests: { 'test/protocol/proposal/attestations.test.ts': ['by fewer inputs than a quorum are refused'] },
+      mutations: [],
+    },
+    {
+      rule: 'Attesters forward a partial draft, and refuse it on an inclusion request.',
+      attack: 'A leader omits an honest bank.',
+      code: { 'src/protocol/proposal/inclusion.ts': ['InclusionTracker.forward', 'wronglyLeftOut'] },
+      tests: {
+        'test/protocol/proposal/attester.test.ts': [
+          'refuses, once, a partial draft that wrongly leaves a bank out, and shows the leader why',
+        ],
+        'test/protocol/proposal/inclusion.test.ts': ['a bank that a partial draft leaves out'],
+        'test/model/removals.test.ts': ['two honest banks among Byzantine ones'],
+      },
+      mutations: [
+        'partial-draft-not-forwarded',
+        'partial-draft-at-once',
+        'inclusion-request-ignored',
+        'partial-only-below-quorum',
+      ],
+    },
+    {
+      rule: 'An omitted bank answers every forwarded draft, whatever it saw before.',
+      attack: 'A leader first sends its victim something that keeps it from answering.',
+      code: { 'src/protocol/proposal/inclusion.ts': ['InclusionTracker.answer'] },
+      tests: {
+        'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
+          'by showing it the later slot first',
+          'have it give up on the view',
+          'show the higher slot before',
+        ],
+      },
+      mutations: ['inclusion-never-requested'],
+    },
+    {
+      rule: 'An inclusion request is judged only against the table and the common set.',
+      attack: "A Byzantine bank's request splits the inputs.",
+      code: { 'src/protocol/proposal/inclusion.ts': ['decodeInclusionRequest'] },
+      tests: {
+        'test/protocol/proposal/inclusion-request.test.ts': ['to every holder of the common records alike'],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'A bank with two keys under one id attests nothing.',
+      attack: 'A leader plants colliding keys in honest datasets.',
+      code: {
+        'src/protocol/dispersal/own-data.ts': ['KeyedRecords.colliding'],
+        'src/protocol/proposal/draft-checks.ts': ['checkDraft'],
+      },
+      tests: { 'test/protocol/attacks/colliding-ids.test.ts': [] },
+      mutations: [],
+    },
+    {
+      rule: 'The symbols of a partial draft must be those of the common set.',
+      attack: 'A leader makes an omitted bank send too short a request.',
+      code: { 'src/protocol/proposal/draft-checks.ts': ['checkDraft'] },
+      tests: { 'test/protocol/proposal/partial-draft-symbols.test.ts': [] },
+      mutations: ['symbols-unchecked'],
+    },
+    {
+      rule: 'An acknowledgement must be signed by its bank.',
+      attack: "A forged list displaces a bank's own.",
+      code: {
+        'src/protocol/proposal/waits.ts': ['AcknowledgementTracker.add'],
+        'src/protocol/proposal/attestations.ts': ['verifyAcknowledgement'],
+      },
+      tests: {
+        'test/protocol/proposal/acknowledgements.test.ts': ['with acknowledgements that their banks signed'],
+        'test/protocol/proposal/attester.test.ts': ['is not held up'],
+      },
+      mutations: ['acknowledgement-unverified', 'acknowledgement-stored-unsigned'],
+    },
+    {
+      rule: 'The forwarded draft of the highest slot is the one that is buffered.',
+      attack: 'A bank that starts late answers an obsolete draft.',
+      code: { 'src/protocol/wire/early-messages.ts': ['EarlyMessages'] },
+      tests: { 'test/protocol/wire/early-forwards.test.ts': [] },
+      mutations: [],
+    },
+    {
+      rule: "An included bank's column must match its inclusion request.",
+      attack: 'A bank is listed with a column for which nobody vouches.',
+      code: { 'src/protocol/proposal/inclusion.ts': ['matchesInclusionRequest'] },
+      tests: {
+        'test/protocol/proposal/inclusion-request.test.ts': ['does not fit'],
+        'test/protocol/proposal/inclusion.test.ts': ['fits with that inclusion request and no other'],
+      },
+      mutations: ['included-column-unchecked'],
+    },
+    {
+      rule: 'The electorate must be a quorum.',
+      attack: 'A leader includes banks by request until Byzantine attestations suffice.',
+      code: {
+        'src/protocol/proposal/draft-checks.ts': ['checkDraft'],
+        'src/protocol/proposal/attestations.ts': ['verifyAttestations'],
+      },
+      tests: {
+        'test/protocol/proposal/attestations.test.ts': [],
+        'test/protocol/proposal/draft-checks.test.ts': [],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'A bank acknowledges every draft that includes it by request.',
+      attack: 'A leader keeps a bank from listing the slices that it holds.',
+      code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementSender'] },
+      tests: {
+        'test/protocol/proposal/attester.test.ts': ['owes this to every draft'],
+        'test/protocol/proposal/acknowledgements.test.ts': ['are 2Δ for that bank'],
+      },
+      mutations: ['acknowledgement-never-sent', 'acknowledged-at-once'],
+    },
+    {
+      rule: 'Voters wait for acknowledgements before voting on the agreed slices.',
+      attack: 'A leader drops an honest list, and with it an honest dealer.',
+      code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementTracker'] },
+      tests: {
+        'test/protocol/proposal/attester.test.ts': ['a proposal of the agreed slices'],
+        'test/protocol/proposal/acknowledgements.test.ts': ['the waits of a draft that takes a bank in'],
+      },
+      mutations: [
+        'acknowledgement-not-waited-for',
+        'acknowledgement-ignored',
+        'acknowledgement-wait-too-short',
+      ],
+    },
+    {
+      rule: 'Attesters of a partial draft wait 2Δ for the omitted banks.',
+      attack: 'A draft is attested before the omitted banks can object.',
+      code: { 'src/protocol/proposal/attester.ts': ['INCLUSION_TIMER'] },
+      tests: {
+        'test/protocol/proposal/attester.test.ts': [
+          'waits for the banks that a partial draft leaves out, and then attests',
+        ],
+      },
+      mutations: ['inclusion-wait-too-short'],
+    },
+    {
+      rule: "A non-attesting bank's column must match its signed digest.",
+      attack: "A leader misstates an honest bank's column and withholds the draft from it.",
+      code: {
+        'src/protocol/proposal/draft-checks.ts': ['matchesSignedColumn'],
+        'src/protocol/proposal/attestations.ts': ['verifyNonAttester'],
+      },
+      tests: {
+        'test/protocol/proposal/non-attesters.test.ts': ['the column of an input that attests nothing'],
+      },
+      mutations: ['non-attester-unchecked'],
+    },
+    {
+      rule: 'Voters ask non-attesting banks for their lists, and wait for them.',
+      attack: 'A leader withholds a draft from honest banks to drop an honest dealer.',
+      code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementSender', 'AcknowledgementTracker'] },
+      tests: {
+        'test/protocol/proposal/non-attesters.test.ts': [
+          'count the list of a non-attesting bank as it signed that',
+        ],
+        'test/model/removals.test.ts': [],
+      },
+      mutations: ['non-attester-not-asked'],
+    },
+    {
+      rule: 'Evidence against the leader ends its view.',
+      attack: 'Two drafts or two new-view messages keep a bank from being heard.',
+      code: { 'src/protocol/epoch.ts': ['Epoch.onEvidence'] },
+      tests: {
+        'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
+          'by proposing another draft',
+          'by opening the view',
+        ],
+      },
+      mutations: [],
+    },
+  ],
+  Termination: [
+    {
+      rule: 'A view has a fixed time limit, which does not double before view f + 1.',
+      attack: 'A leader proposes again just before each slot ends.',
+      code: { 'src/protocol/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
+      tests: {
+        'test/protocol/consensus/timeouts.test.ts': ['the times of a view'],
+        'test/sim/adversaries/slow-leaders.test.ts': [],
+      },
+      mutations: ['view-without-limit', 'doubling-from-the-first-view'],
+    },
+    {
+      rule: 'A view without a new-view message ends after 3Δ.',
+      attack: "A crashed leader costs a whole view's time.",
+      code: {
+        'src/protocol/consensus/pacemaker.ts': ['newViewTimeout'],
+        'src/protocol/consensus/consensus.ts': ['Consensus.onLeaderAlive'],
+      },
+      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['is waited for 3Δ'] },
+      mutations: ['new-view-wait-too-long', 'new-view-wait-too-short', 'new-view-does-not-extend-wait'],
+    },
+    {
+      rule: 'A bank acts on the timeout certificate that it holds now.',
+      attack: 'A Byzantine bank forwards an honest new-view message with other timeouts.',
+      code: { 'src/protocol/proposal/view.ts': ['View.#onJustified'] },
+      tests: { 'test/protocol/attacks/justification-swapped.test.ts': [] },
+      mutations: ['first-justification-acted-on'],
+    },
+    {
+      rule: 'A certificate formed from broadcast votes needs a quorum.',
+      attack: 'One Byzantine bank locks the others.',
+      code: { 'src/protocol/consensus/voting.ts': ['VotePool'] },
+      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['a pool of votes'] },
+      mutations: ['pool-of-2f', 'electorate-below-quorum'],
+    },
+    {
+      rule: 'Only final votes are broadcast, once, and the leader is told of certificates.',
+      attack: "Byzantine banks lock a bank without the leader's knowledge.",
+      code: { 'src/protocol/consensus/voting.ts': ['VoteRouter'] },
+      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['where votes go to all'] },
+      mutations: ['vote-for-each-certificate'],
+    },
+    {
+      rule: 'A bank that has missed its deadline is not awaited again in the view.',
+      attack: "Byzantine banks object one after another until an honest leader's view ends.",
+      code: {
+        'src/protocol/proposal/inclusion.ts': ['InclusionTracker.endWait'],
+        'src/protocol/proposal/waits.ts': ['AcknowledgementTracker.inTime'],
+      },
+      tests: {
+        'test/protocol/attacks/attacks-inclusion.test.ts': [
+          'costs an honest leader no more time than the others do together, on links that all but break Δ',
+        ],
+      },
+      mutations: ['late-inclusion-requests-accepted'],
+    },
+    {
+      rule: "A bank that has skipped an epoch's result asks again what is sealed.",
+      attack: 'A Byzantine bank withholds the latest seal from a returning bank.',
+      code: { 'src/protocol/sync/epoch-sync.ts': ['EpochSync.onTimer'] },
+      tests: {
+        'test/protocol/sync/epoch-sync.test.ts': [
+          'a bank that went on with the seal alone asks what else was sealed',
+        ],
+      },
+      mutations: ['unstarted-epoch-not-skipped'],
+    },
+    {
+      rule: 'A leader counts no votes for a replaced proposal, and replaces nothing certified.',
+      attack: 'Honest banks are split between two proposals of an honest leader.',
+      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.propose', 'Consensus.certified'] },
+      tests: {
+        'test/protocol/attacks/attacks-inclusion.test.ts': [
+          'a Byzantine bank that has an honest leader propose two things at once',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'Objections to a draft count for 4Δ, and refusals of the agreed slices for 6Δ.',
+      attack: 'Byzantine banks force one new proposal after another.',
+      code: { 'src/protocol/proposal/proposer.ts': ['Proposer'] },
+      tests: {
+        'test/protocol/attacks/attacks-inclusion.test.ts': [
+          'have the agreed slices proposed again for as long as honest banks may refuse it',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'A replaced proposal that arrives late is ignored.',
+      attack: 'Reordering costs the last proposal a vote.',
+      code: { 'src/protocol/proposal/attester.ts': ['Attester.onProposal'] },
+      tests: {
+        'test/protocol/attacks/attacks-inclusion.test.ts': ['do not lose a vote for the last agreed slices'],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'An omitted bank listens to one input for at most 12Δ and four rounds.',
+      attack: 'An input sends symbols so slowly that the others move on.',
+      code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync'] },
+      tests: {
+        'test/protocol/finalize/common-records-sync.test.ts': [
+          'listens to one input for 12 Δ and four rounds',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'A bank joins a timeout only after f + 1 others.',
+      attack: 'One Byzantine bank forces view changes.',
+      code: { 'src/protocol/consensus/pacemaker.ts': ['TimeoutCollector.joinable'] },
+      tests: {
+        'test/protocol/consensus/timeouts.test.ts': ['lets nobody join a view that f banks alone gave up on'],
+      },
+      mutations: ['one-timeout-joined', 'lower-timeout-kept'],
+    },
+    {
+      rule: 'Timeouts are repeated, with the certificate of the current view.',
+      attack: 'A lost message or a restart leaves banks in different views.',
+      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onTimer'] },
+      tests: {
+        'test/protocol/consensus/restart-view.test.ts': [],
+        'test/protocol/attacks/attacks.test.ts': [
+          'does not part views for good: who says a timeout again shows how it came into its view',
+        ],
+      },
+      mutations: ['timeout-sent-once'],
+    },
+    {
+      rule: 'A slot reported in a timeout needs its certificate.',
+      attack: 'An invented high slot spoils every timeout certificate.',
+      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onTimeout'] },
+      tests: {
+        'test/protocol/attacks/attacks.test.ts': [
+          'cannot spoil timeout certificates with a high slot it has no certificate of',
+        ],
+      },
+      mutations: [],
+    },
+    {
+      rule: "The leader's timeout certificate replaces a bank's own.",
+      attack: 'Banks with different certificates cannot vote alike.',
+      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onJustification'] },
+      tests: { 'test/protocol/consensus/second-justification.test.ts': [] },
+      mutations: ['second-justification-ignored'],
+    },
+    {
+      rule: 'A header from another bank must have the agreed root.',
+      attack: 'A dealer with two headers supplies the wrong one.',
+      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onHeaders'] },
+      tests: { 'test/protocol/dispersal/foreign-slices.test.ts': ['a header that is shown'] },
+      mutations: ['header-of-other-dispersal'],
+    },
+    {
+      rule: 'Any q − f fragments rebuild a dispersal.',
+      attack: 'Byzantine banks list a dispersal and then withhold their slices.',
+      code: { 'src/protocol/dispersal/slice-check.ts': ['acceptSlices'] },
+      tests: { 'test/protocol/dispersal/slice-check.test.ts': ['the shape of a dispersal'] },
+      mutations: ['n-minus-2f-fragments'],
+    },
+    {
+      rule: "A draft's parent and leader schedule must match the chain.",
+      attack: 'A sealed epoch does not continue the chain.',
+      code: { 'src/protocol/proposal/draft-checks.ts': ['checkDraft'] },
+      tests: {
+        'test/protocol/proposal/draft-checks.test.ts': [
+          'is attested by nobody when its header or a part of it is wrong',
+        ],
+      },
+      mutations: ['chain-unchecked'],
+    },
+    {
+      rule: 'A leader uses consecutive slots.',
+      attack: 'A view runs out of slots.',
+      code: { 'src/protocol/proposal/proposer.ts': ['Proposer.#nextSlot'] },
+      tests: {},
+      mutations: ['slots-skipped'],
+    },
+    {
+      rule: 'The collector rotates.',
+      attack: 'A collector withholds the seal.',
+      code: { 'src/protocol/finalize/seal-builder.ts': ['SealBuilder.onTimer'] },
+      tests: {
+        'test/protocol/finalize/seal-builder.test.ts': [
+          'is made by the next collector when one withholds it',
+        ],
+      },
+      mutations: ['collector-not-followed'],
+    },
+  ],
+};
+
+/** The checks whose removal alone changes no outcome. They are kept as defence in depth. */
+export const REDUNDANT_CHECKS: readonly RedundantCheck[] = [
+  {
+    rule: "A seal's commit certificate must be of the epoch in its header.",
+    coveredBy: 'Honest banks vote for a value only in the epoch that its header names.',
+    code: { 'src/protocol/seal/check-seal.ts': ['checkSeal'] },
+    tests: { 'test/protocol/seal/seal.test.ts': ['is none of its header with votes of another epoch'] },
+  },
+  {
+    rule: "A released slice must have its sender's index.",
+    coveredBy: 'Opening ignores slices outside the root, and counts each index once.',
+    code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
+    tests: { 'test/protocol/dispersal/foreign-slices.test.ts': ['counts for its own holder only'] },
+  },
+  {
+    rule: "An agreed header must carry its dealer's signature.",
+    coveredBy: 'The agreed root fixes the header, whose signature honest banks checked before listing it.',
+    code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onHeaders'] },
+    tests: {
+      'test/protocol/dispersal/foreign-slices.test.ts': [
+        'is passed over with any part of it altered, signed by its dealer or not',
+      ],
+    },
+  },
+  {
+    rule: 'A timeout is never replaced by one of a lower view.',
+    coveredBy: 'Each bank repeats its latest timeout every 12Δ.',
+    code: { 'src/protocol/consensus/pacemaker.ts': ['TimeoutCollector.add'] },
+    tests: {
+      'test/protocol/consensus/timeouts.test.ts': ['counts a bank for the highest view it gave up on'],
+    },
+  },
+];
