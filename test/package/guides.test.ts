@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { transpiled } from './consumer.js';
-import { type Block, blocksOf, textOf } from './documents.js';
+import { type Block, blocksOf, markdownFiles, textOf } from './documents.js';
 
 const GUIDES = 'docs/guides';
 const run = promisify(execFile);
@@ -76,8 +76,9 @@ describe('the guide to a first consortium', () => {
 
 describe('the programs of the guides', () => {
   /** A program is a `ts` block that a `text` block follows: what it prints. */
-  const programs = readdirSync(join(ROOT, GUIDES)).flatMap((file) => {
-    const blocks = blocksOf(textOf(`${GUIDES}/${file}`));
+  const pages = markdownFiles().filter((file) => /^docs\/(tutorials|guides|reference)\//.test(file));
+  const programs = pages.flatMap((file) => {
+    const blocks = blocksOf(textOf(file));
     return blocks.flatMap((block, i): { name: string; code: string; printed: string }[] => {
       const next: Block | undefined = blocks[i + 1];
       if (block.language !== 'ts' || next?.language !== 'text') return [];
