@@ -1,4 +1,4 @@
-// Defines a custom resolution rule. Five desks value the same bonds. Where they disagree, the rule picks the
+// Defines a custom reconcile function. Five desks value the same bonds. Where they disagree, the rule picks the
 // lowest price that Byzantine desks cannot have pushed below all honest prices. Run after `npm run build`.
 import { Dataset, defineSchema, reconcile } from 'concordat';
 

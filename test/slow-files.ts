@@ -71,6 +71,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sources/five-forms.test.ts',
   'test/package/api-reports.test.ts',
   'test/package/docstring-examples.test.ts',
+  'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',
   'test/package/guides.test.ts',
   'test/package/replication-guides.test.ts',

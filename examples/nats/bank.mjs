@@ -1,5 +1,6 @@
 // A bank that reaches the other banks through a NATS server, and listens on no port. The server cannot read or
-// forge their messages. docs/guides/links.md sets it up. Run it with: node bank.mjs north/node.json [server]
+// forge their messages. docs/guides/links.md explains the setup.
+// Run it with: node bank.mjs north/node.json [server]
 import { connect } from '@nats-io/transport-node';
 import { openBank, secureTransport } from 'concordat/node';
 

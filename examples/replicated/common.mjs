@@ -5,7 +5,7 @@ export const names = ['east', 'north', 'south', 'west'];
 
 /**
  * Returns a member's name, its keys and its own copy of the manifest. This is a dry run. In production every member
- * generates its own keys: see docs/tutorials/first-reconciliation.md.
+ * generates its own keys: see docs/guides/run-a-node.md.
  */
 export async function createMember(bank, banks = names) {
   const { manifest, secrets } = await createTestConsortium({ banks, parameters: { delta: 1000 }, seed: 1 });

@@ -1,5 +1,5 @@
-// Four processors confirm a platform's payments. A thief takes over the leader and orders a payment to
-// himself in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
+// Four processors confirm a platform's payments. A thief takes over the leader and forges a payment
+// in another member's name. The same attack runs on each replication engine. Run after `npm run build`.
 import { localTransport, openReplica } from 'concordat/node';
 import { MemoryStore } from 'concordat/replication';
 import { createMember, names, pay, until } from './common.mjs';
@@ -27,7 +27,7 @@ for (const engine of ['linear', 'pbft', 'raft']) {
   const { manifest } = members[leader];
   manifest.banks[victim].identity.set(manifest.banks[leader].identity);
 
-  // He poses as the victim, and hands the leader a forged payment.
+  // The thief poses as the victim, and hands the leader a forged payment.
   const impostor = impostors[leader];
   impostor.manifest.consortiumId.set(manifest.consortiumId);
   const toLeader = (membership) => ({

@@ -99,6 +99,12 @@ describe('the examples', () => {
     ]);
   });
 
+  it('decide: a unanimous rule tolerates no absent bank', async () => {
+    expect(await ran('examples/replicated/decide.mjs')).toBe(
+      'approved; tolerates 3 Byzantine and 0 absent banks\n',
+    );
+  });
+
   it('ledger: a failed batch is rolled back at every bank', async () => {
     expect((await ran('examples/replicated/ledger.mjs')).trimEnd().split('\n')).toEqual([
       'done, done',

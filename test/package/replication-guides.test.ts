@@ -1,23 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { build, ROOT } from '../cli/built.js';
+import { build } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { hasSqlite } from '../node/service/ledger-api.js';
 import { reservePort } from '../ports.js';
 import { blocksOf, textOf } from './documents.js';
+import { installForShell } from './shell.js';
 
 const GUIDES = textOf('docs/guides/replicated-log.md') + textOf('docs/guides/decide.md');
 const END_OF_BLOCK = '== end of block ==';
-
-/** Stands in for `npx`, and makes the keystores cheap. */
-const NPX = `#!/bin/sh
-shift
-[ "$2" = init ] && set -- "$@" --kdf-cost 10
-exec "${process.execPath}" "${ROOT}/dist/cli/main.js" "$@"
-`;
 
 /** Returns a pattern for output that a guide shows, in which an ellipsis stands for any text. */
 function patternOf(shown: string): RegExp {
@@ -25,20 +18,13 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.join('[^]*')}$`);
 }
 
-it('the guide to the replicated log shows the state machine of the examples', () => {
-  const shown = blocksOf(GUIDES).find(({ title }) => title === 'machine.mjs');
-  expect(shown?.code).toBe(textOf('examples/replicated/machine.mjs'));
-});
-
 it.skipIf(!hasSqlite)(
   'the commands of the guides to the log and to decisions print what they show, in one shell',
   { timeout: 240_000 },
   async ({ onTestFinished }) => {
     build();
     const folder = new Folder();
-    for (const name of ['node_modules', 'bin']) mkdirSync(folder.at(name));
-    symlinkSync(ROOT, folder.at('node_modules/concordat'), 'dir');
-    chmodSync(folder.write('bin/npx', NPX), 0o755);
+    const env = installForShell(folder);
     let guides = GUIDES;
     for (const port of new Set(GUIDES.match(/\b74[08]\d\b/g)))
       guides = guides.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), String(await reservePort()));
@@ -49,14 +35,13 @@ it.skipIf(!hasSqlite)(
         ...block,
         shown: blocks[i + 1]?.language === 'text' ? blocks[i + 1]!.code : null,
       }))
-      .filter(({ language, title }) => language === 'sh' && title !== 'install')
+      .filter(({ language }) => language === 'sh')
       .sort((a, b) => Number(a.title === 'last') - Number(b.title === 'last'));
     const script = steps.map(({ title, code }) => {
       const commands = title === 'fails' ? `${code.trimEnd()} && exit 1 || [ $? = 1 ]\n` : code;
       return `${commands}echo '${END_OF_BLOCK}'\n`;
     });
 
-    const env = { ...process.env, PATH: `${folder.at('bin')}:${process.env.PATH}`, no_proxy: '*' };
     const shell = spawn('bash', ['-ec', script.join('')], { cwd: folder.path, env, detached: true });
     /** Kills the shell's process group, which includes the nodes that a failed script has left running. */
     const killAll = (): void => {
@@ -75,7 +60,7 @@ it.skipIf(!hasSqlite)(
     killAll();
     expect(code, `${await stdout}${await stderr}`).toBe(0);
     const printed = (await stdout).split(`${END_OF_BLOCK}\n`);
-    expect(steps.filter(({ shown }) => shown)).toHaveLength(6);
+    expect(steps.filter(({ shown }) => shown)).toHaveLength(3);
     for (const [i, { shown }] of steps.entries()) if (shown) expect(printed[i]).toMatch(patternOf(shown));
   },
 );

@@ -1,5 +1,3 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { asyncBufferFromFile, parquetReadObjects } from 'hyparquet';
 import { readSheet } from 'read-excel-file/node';
@@ -10,9 +8,10 @@ import { parseSchema } from '../../src/data/schema/schema-json.js';
 import { readRecords } from '../../src/node/service/data-source.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
 import { openSource, readSource } from '../../src/sources/index.js';
-import { build, concordat, ROOT, refusal } from '../cli/built.js';
+import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { CASES, code, IN_UTC, NO_VALUES, plainVerdict, storedType, verdicts } from './fidelity.js';
+import { readSection, writeSection } from './fidelity-page.js';
 import { creation, drained, inDuckdb, rowsOf, type TestTable, writeTable } from './forms.js';
 import { POSTGRES_BIN, PASSWORD as password, startPostgres } from './postgres-server.js';
 
@@ -40,6 +39,14 @@ async function written(form: string, name: string, sample: TestTable): Promise<s
     passwordFile: 'password',
   });
 }
+
+const TABLE_HEAD = [
+  'A value is either *exact* or *refused* by Concordat. Beside each source is what a common package returns with its default settings, in bold if that is a different value.',
+  'Most of those differences can be turned off; `pg` ran one hour east of UTC. In a record, −0.00 equals 0.00 and an empty text equals null. The workbook stores numbers as doubles.',
+  '',
+  '| stored as | value | CSV | XLSX | `read-excel-file` | Parquet | `hyparquet` | DuckDB | `@duckdb/node-api` | PostgreSQL | `pg` |',
+  `|${'---|'.repeat(11)}`,
+];
 
 describe('sixty values', () => {
   const sample = {
@@ -85,10 +92,12 @@ describe('sixty values', () => {
       columns.push(found, ...(plain ? [CASES.map((each, i) => plainVerdict(each, plain[i]))] : []));
     }
     const lines = CASES.map((_, i) => `| ${columns.map((column) => column[i]).join(' | ')} |`);
-    const page = join(ROOT, 'docs/generated/fidelity.md');
+    const heading = 'Sixty values through every source';
+    // Without PostgreSQL the last two columns are missing, so the table can be checked but not written.
     if (process.env.UPDATE_GOLDEN && POSTGRES_BIN)
-      writeFileSync(page, `${readFileSync(page, 'utf8').split('---|\n')[0]}---|\n${lines.join('\n')}\n`);
-    for (const line of lines) expect(readFileSync(page, 'utf8')).toContain(line);
+      writeSection(heading, [...TABLE_HEAD, ...lines].join('\n'));
+    const documented = readSection(heading);
+    for (const line of [...TABLE_HEAD, ...lines]) expect(documented).toContain(line);
   });
 });
 

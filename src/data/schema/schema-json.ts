@@ -14,7 +14,8 @@ import { parseDecimal } from './value.js';
 
 const strings = v.array(v.string());
 
-const schemaShape = v.strictObject({
+/** The JSON form of a schema, apart from the definitions of its fields. */
+export const schemaShape = v.strictObject({
   name: v.string(),
   version: v.number(),
   absence: v.picklist(['vote', 'abstain']),
@@ -56,7 +57,8 @@ const common = {
   max: v.optional(v.string()),
 };
 
-const fieldShape = v.variant('type', [
+/** The JSON form of a field. */
+export const fieldShape = v.variant('type', [
   v.strictObject({ type: v.literal('integer'), ...common }),
   v.strictObject({ type: v.literal('decimal'), scale: v.number(), ...common }),
   v.strictObject({

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { CHECK_HELP } from '../../../src/cli/commands/check.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -7,12 +6,8 @@ import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dial
 describe('the help of check', () => {
   const members = Object.keys(PLAIN_DIALECT);
 
-  it('and the guide name every member of a dialect', () => {
-    const guide = readFileSync(new URL('../../../docs/reference/schema.md', import.meta.url), 'utf8');
-    for (const member of members) {
-      expect(CHECK_HELP).toContain(`  "${member}": `);
-      expect(guide).toMatch(new RegExp(`^\\| (\`\\w+\`, )?\`${member}\``, 'm'));
-    }
+  it('names every member of a dialect', () => {
+    for (const member of members) expect(CHECK_HELP).toContain(`  "${member}": `);
   });
 
   it('shows a schema and members of dialects that are taken as they stand there', () => {

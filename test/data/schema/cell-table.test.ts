@@ -1,4 +1,3 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Field } from '../../../src/data/schema/field.js';
@@ -6,8 +5,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
-
-const GUIDE = new URL('../../../docs/reference/schema.md', import.meta.url);
+import { readSection, writeSection } from '../../sources/fidelity-page.js';
 
 /** The dialect of each column of the table. */
 const DECLARED: Readonly<Record<string, object>> = {
@@ -141,19 +139,16 @@ const table = (): string => {
   ].join('\n');
 };
 
-describe('the table of cells in the guide to schemas', () => {
+const CAPTION =
+  'The decimal field has two digits after the point. The date field has the formats `d.M.yyyy`, `M/d/yyyy` and `d/M/yyyy`. The sign ⍽ stands for a non-breaking space.';
+
+describe('the documented table of cells', () => {
   it('has sixty texts or more', () =>
     expect(Object.values(TEXTS).reduce((sum, texts) => sum + texts.length, 0)).toBeGreaterThanOrEqual(60));
 
   it('is what the reader does', () => {
-    if (process.env.UPDATE_GOLDEN) {
-      const written = readFileSync(GUIDE, 'utf8')
-        .replace(/^\| dialect \| declares \|.*?(?=\n\n)/ms, legend)
-        .replace(/^\| type \| text \|.*?(?=\n\n)/ms, table);
-      writeFileSync(GUIDE, written);
-    }
-    const guide = readFileSync(GUIDE, 'utf8');
-    expect(guide).toContain(legend());
-    expect(guide).toContain(table());
+    const text = [CAPTION, legend(), table()].join('\n\n');
+    if (process.env.UPDATE_GOLDEN) writeSection('Texts under six dialects', text);
+    expect(readSection('Texts under six dialects')).toBe(text);
   });
 });

@@ -1,0 +1,47 @@
+import { execFile } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { build, ROOT } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { transpiled } from './consumer.js';
+import { blocksOf, textOf } from './documents.js';
+import { installForShell } from './shell.js';
+
+const run = promisify(execFile);
+beforeAll(() => build());
+
+const codeOf = (guide: string, language: string): string =>
+  blocksOf(textOf(`docs/guides/${guide}.md`))
+    .filter((block) => block.language === language)
+    .map(({ code }) => code)
+    .join('');
+
+/** Runs the commands of a guide in a new folder, and fails at the first one that fails. */
+async function follow(guide: string): Promise<{ folder: Folder; stdout: string }> {
+  const folder = new Folder();
+  onTestFinished(() => folder.remove());
+  symlinkSync(join(ROOT, 'examples'), folder.at('examples'), 'dir');
+  const env = installForShell(folder);
+  const { stdout } = await run('bash', ['-ec', codeOf(guide, 'sh')], { cwd: folder.path, env });
+  return { folder, stdout };
+}
+
+describe('the commands of the guide', () => {
+  it('to reading files infer a schema that has open questions', async () => {
+    const { folder } = await follow('read-files');
+    expect(JSON.parse(folder.text('schema.json')).questions).not.toEqual([]);
+  });
+
+  it('to bank statements find five unanimous entries', async () => {
+    expect((await follow('statements')).stdout).toContain('unanimous 5');
+  });
+
+  it('to receipts write documents that its program verifies', async () => {
+    const { folder } = await follow('receipts');
+    const program = folder.write('verify.mjs', transpiled(codeOf('receipts', 'ts')));
+    const { stdout } = await run(process.execPath, [program], { cwd: folder.path });
+    expect(stdout).toMatch(/^0 true \{.*'1E5'.*\} present\n$/s);
+  });
+});
