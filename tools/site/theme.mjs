@@ -85,12 +85,12 @@ export function load(app) {
 
   renderer.hooks.on('content.end', ({ page, urlTo }) => {
     if (page.url !== 'modules.html') return undefined;
-    const document = order.find(({ name }) => name.endsWith('/stability'))?.document;
+    const document = order.find(({ name }) => name.endsWith('/library'))?.document;
     if (!document) {
-      logger.warn('modules.html links to stability.md, which is not in the site: see tools/site/theme.mjs');
+      logger.warn('modules.html links to library.md, which is not in the site: see tools/site/theme.mjs');
       return undefined;
     }
-    const link = element('a', { href: urlTo(document) }, 'stable or experimental');
+    const link = element('a', { href: `${urlTo(document)}#api-stability` }, 'stable or experimental');
     return element('p', null, 'Each module is an import path. Every name in it is marked as ', link, '.');
   });
 
