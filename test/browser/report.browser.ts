@@ -348,7 +348,7 @@ describe('in a browser the page', () => {
   it('leaves out the messages whose kind is switched off', async () => {
     await withPage({ width: 1280, height: 900 }, 'light', async (page) => {
       const buttons = page.getByRole('group', { name: 'Kinds of messages shown' }).getByRole('button');
-      expect(await buttons.allTextContents()).toEqual(['●Opening and commitments', '●Drafts']);
+      expect(await buttons.allTextContents()).toEqual(['●New view and commitments', '●Drafts']);
       const all = await coloursOf(page, 'timeline');
       await buttons.first().press('Enter');
       expect(await buttons.first().getAttribute('aria-pressed')).toBe('false');

@@ -20,7 +20,7 @@ interface CompareFlags {
   readonly json?: boolean;
 }
 
-/** `concordat compare`: measures the replication engines and reconciliation in the same simulator. */
+/** `concordat compare`: measures reconciliation and the replication engines in the same simulator. */
 export function define(command: Command): void {
   command
     .option('--banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>

@@ -7,7 +7,7 @@ import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { label, widthOf, wrapped } from '../../report/terminal/layout.js';
-import { summarise } from '../../report/terminal/summary.js';
+import { summariseSimulation } from '../../report/terminal/summary.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { planGeneratedRun } from '../../sim/run/generated-run.js';
@@ -127,6 +127,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     const page = reportPage({
       title: `Simulation of ${report.banks} banks`,
       report,
+      isSimulation: true,
       command: commandLine(
         'simulate',
         { ...flags, report: undefined, breaks: undefined, json: undefined },
@@ -144,7 +145,7 @@ async function run(flags: SimulateFlags): Promise<void> {
   if (json) printJson({ ...report, ...(details && detailsJson(details)) });
   else {
     const paint = stdoutPaint();
-    const lines = summarise(report, 'Simulation', paint, {
+    const lines = summariseSimulation(report, paint, {
       differences: details && differencesOf(details),
       skippedRows: 0,
       breaksLocation: breaksFile ?? 'the file of `--breaks FILE.csv`',

@@ -24,7 +24,7 @@ export function comparisonLines(comparison: Comparison, faults: FaultDescription
     .flatMap((part) => [
       '',
       paint.bold(part.title),
-      ...wrapped(`${part.setting} In brackets what the textbook’s formula gives.`, WIDTH),
+      ...wrapped(`${part.setting} The values in brackets are predicted by the formulas.`, WIDTH),
       ...part.measures.flatMap((measure) => ['', ...measured(part, measure, paint)]),
       ...wrapped(part.note, WIDTH).map((line) => paint.dim(line)),
       ...(part.faulty.length > 0

@@ -46,16 +46,23 @@ export function comparisonPage(comparison: Comparison, faults: FaultDescriptions
     .slice(-parts[0]!.protocols.length)
     .map(
       (row) =>
-        html`<div class="tile"><dt>${row.protocol} among ${row.banks} banks: ${byteSize(row.bytes)}, ${row.delays} delays; tolerates ${row.faults} ${row.protocol === 'raft' ? 'crashed, but no Byzantine bank' : 'Byzantine'}</dt><dd>${counted(row.messages, 'message')}</dd></div>`,
+        html`<div class="tile"><dt>${row.protocol} among ${row.banks} banks: ${counted(row.messages, 'message')}, ${counted(row.delays, 'delay')}; ${toleranceOf(row)}</dt><dd>${byteSize(row.bytes)}</dd></div>`,
     );
   return pageShell({
     title: 'Protocols side by side',
     first: html`<h1>Protocols side by side</h1><p class="soft">${counted(rows.length, 'run')} in one simulator, with real signatures.</p>
-<p class="verdict ${broken === 0 ? 'good' : 'bad'}">${broken === 0 ? '✔ each kept what it promises' : `✘ a promise was broken in ${counted(broken, 'run')}`}</p><dl class="tiles">${tiles}</dl>`,
+<p class="verdict ${broken === 0 ? 'good' : 'bad'}">${broken === 0 ? '✔ Every protocol kept its guarantees' : `✘ A guarantee was broken in ${counted(broken, 'run')}`}</p><dl class="tiles">${tiles}</dl>`,
     sections: [...sections, { id: 'again', title: 'Run it again', content: html`<pre>${command}</pre>` }],
     figures: figures.flat(),
     drawing: new URL('./curves.js', import.meta.url),
   });
+}
+
+/** Describes the faults that a protocol tolerates. */
+function toleranceOf({ protocol, faults }: AnyRow): string {
+  if (protocol === 'naive') return 'no guarantee against Byzantine banks';
+  if (protocol === 'raft') return `tolerates ${counted(faults, 'crash', 'crashes')}, but no Byzantine bank`;
+  return `tolerates ${counted(faults, 'Byzantine bank')}`;
 }
 
 function figureOf({ id, faultFree, protocols }: ComparisonPart, measure: Measure): Figure {
@@ -104,5 +111,5 @@ function underFaults({ faulty, protocols, title }: ComparisonPart, faults: Fault
     faulty.flat().filter(({ promised }) => !promised),
     'protocol',
   );
-  return html`${dataTable(['Fault', ...protocols], rows, `${title}, under faults`, { stacks: true })}<p class="soft">Each cell is one run. Its duration depends more on the default timeouts than on the protocol. Under Byzantine faults ${modest.join(', ')} promises nothing.</p>`;
+  return html`${dataTable(['Fault', ...protocols], rows, `${title}, under faults`, { stacks: true })}<p class="soft">Each cell is one run. Its duration depends more on the default timeouts than on the protocol. There is no guarantee for ${modest.join(', ')} under Byzantine faults.</p>`;
 }

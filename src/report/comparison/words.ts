@@ -13,8 +13,8 @@ export interface Measure {
 }
 
 const COMMON: readonly Measure[] = [
-  { key: 'messages', title: 'Messages', format: grouped },
   { key: 'bytes', title: 'Bytes', format: byteSize },
+  { key: 'messages', title: 'Messages', format: grouped },
   { key: 'delays', title: 'Delays', format: grouped },
   {
     key: 'certificateBytes',
@@ -39,7 +39,7 @@ export interface ComparisonPart {
   readonly faulty: readonly (readonly AnyRow[])[];
 }
 
-/** Returns the parts of a comparison that have rows. */
+/** Returns the parts of a comparison that have rows, with reconciliation first. */
 export function partsOf({
   parameters: p,
   operations,
@@ -47,20 +47,20 @@ export function partsOf({
 }: Comparison): readonly ComparisonPart[] {
   return [
     {
-      id: 'operations',
-      title: 'Operations in one order',
-      setting: `${counted(p.operations, 'operation')} of two banks in batches of ${p.batch}; links of ${p.latencyMs} ms, uplinks of ${p.uplinkBytesPerMs / 125} Mbit/s.`,
-      note: 'n banks, q a quorum, e entries, P their bytes. Messages and bytes are those between banks, with the checkpoints, heartbeats and notices of commit that textbooks leave out. Linear decides entries that wait together in one block, and so can stay below its formula; PBFT does not. Delays run from the request of the first batch to its answer. The certificate is that of a checkpoint. Operations a second are in simulated time, in which computing is free; a short workload is bound by delays, not by uplinks.',
-      measures: [...COMMON, { key: 'throughput', title: 'Operations/s', format: grouped } as const],
-      ...sorted(operations),
-    },
-    {
       id: 'reconciliation',
       title: 'Reconciliation',
-      setting: `${counted(p.records, 'record')} at each bank, 1 % of them in error somewhere; one epoch, without statistics.`,
-      note: 'D is the bytes of a bank’s records, d of those that differ. Beyond 32 banks votes go to the leader and not to all: fewer messages, two delays more. Naive broadcast is not compressed here; it shows every record to every bank, and certifies nothing.',
+      setting: `Each bank has ${counted(p.records, 'record')}, and on 1 % of the keys one bank has an error. One epoch runs, without statistics.`,
+      note: 'In the formulas, n is the number of banks, D is the size of one bank’s records, and d is the size of the differing ones. With more than 32 banks, votes go only to the leader, which saves messages and adds two delays. Naive broadcast is not compressed here. It shows every record to every bank and produces no certificate.',
       measures: COMMON,
       ...sorted(reconciliation),
+    },
+    {
+      id: 'operations',
+      title: 'Replicated log',
+      setting: `Two banks submit ${counted(p.operations, 'operation')} in batches of ${p.batch}. Links have a latency of ${p.latencyMs} ms, and each bank can send ${p.uplinkBytesPerMs / 125} Mbit/s.`,
+      note: 'In the formulas, n is the number of banks, q the quorum, e the number of log entries and P their total size. Messages and bytes are counted between banks, and include the checkpoints, heartbeats and commit notices that textbooks leave out. The linear engine puts waiting entries into one block, so it can stay below its formula; PBFT cannot. Delays are counted from the first request to its answer. The certificate is that of a checkpoint. Throughput is in simulated time, in which computation is free, so a short workload is limited by latency and not by bandwidth.',
+      measures: [...COMMON, { key: 'throughput', title: 'Operations/s', format: grouped } as const],
+      ...sorted(operations),
     },
   ].filter(({ faultFree }) => faultFree.length > 0);
 }
@@ -84,7 +84,7 @@ function sorted(rows: readonly AnyRow[]): Pick<ComparisonPart, 'protocols' | 'fa
 }
 
 const DATASET_FAULTS: Readonly<Record<string, string>> = {
-  silent: 'f banks say nothing',
+  silent: 'f banks send nothing',
   falsify: 'f banks falsify records',
 };
 

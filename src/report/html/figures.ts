@@ -107,10 +107,10 @@ export function stepsFigure(report: Report): Figure | null {
   ].filter((part) => part !== null);
   return {
     name: 'steps',
-    finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest step is ${largest?.name ?? 'none'} with ${byteSize(largest?.size ?? 0)}.`,
+    finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.size ?? 0)}.`,
     data: {
       rows: [
-        { name: 'all steps', bytes: bytes.total, count: messages.total, colour: 'ink' },
+        { name: 'all messages', bytes: bytes.total, count: messages.total, colour: 'ink' },
         ...steps.map(({ name, size, count, phase }) => ({ name, bytes: size, count, colour: phase })),
       ].map(({ name, bytes, count, colour }) => ({
         name,
@@ -121,14 +121,14 @@ export function stepsFigure(report: Report): Figure | null {
       })),
       lines: lines.map(({ bytes, colour }) => ({ bytes, colour })),
     },
-    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all steps <b>${byteSize(bytes.total)}</b>`)}${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}${protocol === 'naive' ? html`` : html`<li class="soft">steps are coloured by phase</li>`}</ul>`,
+    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all messages <b>${byteSize(bytes.total)}</b>`)}${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}${protocol === 'naive' ? html`` : html`<li class="soft">message types are coloured by phase</li>`}</ul>`,
     table: dataTable(
-      ['Step', 'What it carries', ['Messages'], ['Bytes']],
+      ['Message type', 'What it carries', ['Messages'], ['Bytes']],
       steps.map(
         ({ name, size: bytes, count, meaning }) =>
           html`<tr><td><b>${name}</b></td><td>${meaning}</td>${numberCell(count)}${bytesCell(bytes)}</tr>`,
       ),
-      'Messages and bytes of every step',
+      'Messages and bytes of every message type',
     ),
   };
 }

@@ -34,7 +34,16 @@ export interface FirstScreen {
 }
 
 /** Returns the top of a result page: the verdict, the main figures and the next steps. */
-export function firstScreen({ title, summary, findings, origin, assurance }: FirstScreen): Html {
+export function firstScreen(screen: FirstScreen): Html {
+  const { summary, findings } = screen;
+  return html`${pageHeading(screen)}
+${resultTiles(summary, findings)}
+<h2 class="next">What to do next</h2>
+<ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
+}
+
+/** Returns the title of a result page, the size of the consortium, the verdict and any violations. */
+export function pageHeading({ title, summary, findings, origin, assurance }: FirstScreen): Html {
   const { banks, faults, quorum, profile, seed = null, violations = [] } = summary;
   const excess = excessInWords(summary);
   const { tone, mark, text } = verdictOf(summary, findings);
@@ -42,14 +51,14 @@ export function firstScreen({ title, summary, findings, origin, assurance }: Fir
   return html`<h1>${title}</h1>
 <p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profile}</p>
 ${origin === null ? [] : html`<p class="soft">${origin}</p>`}
-<p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p>${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}
-${tiles(summary, findings)}
-<h2 class="next">What to do next</h2>
-<ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
+<p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p>${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}`;
 }
 
 /** Renders the main figures of the result as tiles. */
-function tiles(report: ResultSummary, { differences, skippedRows, reportOf = null }: Findings): Html {
+export function resultTiles(
+  report: ResultSummary,
+  { differences, skippedRows, reportOf = null }: Findings,
+): Html {
   const { accuracy = null } = report;
   const shown: [string, string][] = [];
   if (report.agreement && differences !== null) {
@@ -65,7 +74,7 @@ function tiles(report: ResultSummary, { differences, skippedRows, reportOf = nul
   }
   if (skippedRows > 0) shown.push([grouped(skippedRows), 'rows left out that could not be read']);
   if (accuracy !== null && report.resultRoot !== '')
-    shown.push([percent(accuracy), 'of the true cells are right']);
+    shown.push([percent(accuracy), 'of the cells match the true data']);
   return tileList(shown);
 }
 
@@ -109,26 +118,34 @@ export function costTiles(report: Report): Html {
   const isNaive = report.protocol === 'naive';
   const saving =
     isNaive || !agreement || !naive ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
-  const compressed = saving && comparedWith(bytes.total, naive?.compressedBytes ?? 0, 'that compressed');
+  const compressedBytes = naive?.compressedBytes ?? 0;
+  const compressed = saving && comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast');
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
-    [byteSize(bytes.total), compressed ? `${saving}, ${compressed}` : (saving ?? 'on the wire')],
-    [
-      grouped(messages.total),
-      isNaive || !naive ? 'messages' : `messages, ${grouped(naive.messages)} by naive broadcast`,
-    ],
-    agreement
-      ? [
-          grouped(rounds),
-          isNaive ? 'message delays' : `message delays to agree, in ${counted(views, 'view')}${toSeal}`,
-        ]
-      : [grouped(views), `${views === 1 ? 'view' : 'views'}, in none of which all agreed`],
-    [grouped(disclosed.rawRecords), `of ${counted(disclosed.ofRecords, 'raw record')} left their bank`],
+    [byteSize(bytes.total), `sent in ${counted(messages.total, 'message')}`],
   ];
+  if (saving) shown.push(comparisonTile(saving, naive!.bytes));
+  if (compressed) shown.push(comparisonTile(compressed, compressedBytes));
+  if (agreement)
+    shown.push([
+      counted(rounds, 'round'),
+      isNaive ? 'message delays to agree' : `message delays to agree, in ${counted(views, 'view')}${toSeal}`,
+    ]);
+  else shown.push([grouped(views), `${views === 1 ? 'view' : 'views'} without agreement`]);
+  shown.push([
+    grouped(disclosed.rawRecords),
+    `of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,
+  ]);
   if (certificateBytes > 0) shown.push([byteSize(certificateBytes), 'in the certificate']);
   const root =
     report.resultRoot === ''
       ? html``
-      : html`<p class="soft">Result root <code>${report.resultRoot}</code></p>`;
+      : html`<p class="soft root">Result root <code>${report.resultRoot}</code></p>`;
   return html`${tileList(shown)}${root}`;
+}
+
+/** Splits a comparison such as "43× less than naive broadcast" into the figure and the caption of a tile. */
+function comparisonTile(comparison: string, baselineBytes: number): [string, string] {
+  const cut = comparison.indexOf(' than ');
+  return [comparison.slice(0, cut), `${comparison.slice(cut + 1)} (${byteSize(baselineBytes)})`];
 }

@@ -46,7 +46,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   });
   const sections: Section[] = [
     ...resultSections(summary, shown),
-    ...(figure ? [{ id: 'keys', title: 'What became of the keys', content: figureMarkup(figure) }] : []),
+    ...(figure ? [{ id: 'keys', title: 'Keys by class', content: figureMarkup(figure) }] : []),
     { id: 'banks', title: 'Banks', content: partsTable(manifest, sealed, shown.differences) },
     ...statisticsSections(summary),
     { id: 'seal', title: 'Seal', content: sealTable(manifest, sealed.seal) },
@@ -91,7 +91,9 @@ function partsTable(
     return html`<tr><td><b>${id}</b></td><td>${inputs.includes(bank) ? 'yes' : 'no'}</td><td class="wide">${parts.join('; ')}</td></tr>`;
   });
   const caption = 'Each bank’s role in the result';
-  return dataTable(['Bank', 'Its records are in', 'In words'], rows, caption, { isLong: banks.length > 20 });
+  return dataTable(['Bank', 'Its records are in', 'Explanation'], rows, caption, {
+    isLong: banks.length > 20,
+  });
 }
 
 const sealTable = ({ body, consortiumId }: Manifest, { root, header }: SealedOutput['seal']): Html =>

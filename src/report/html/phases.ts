@@ -1,6 +1,6 @@
 /** The phases of an epoch with their titles. The timeline has a colour for each. */
 export const PHASES = {
-  inputs: 'Opening and commitments',
+  inputs: 'New view and commitments',
   draft: 'Drafts',
   slices: 'Slices',
   votes: 'Votes and certificates',

@@ -7,11 +7,18 @@ import type { Findings } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
 import type { ShownBreak } from './breaks.js';
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
-import { costTiles, DRY_RUN_NOTE, firstScreen } from './first-screen.js';
+import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
 import { bulletList, type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
 import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
-import { banksTable, epochsTable, oprfTable, parametersTable, proofsTable } from './run-tables.js';
+import {
+  banksTable,
+  byzantineNote,
+  epochsTable,
+  oprfTable,
+  parametersTable,
+  proofsTable,
+} from './run-tables.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
 /** The contents of the page of a dry run. */
@@ -21,6 +28,8 @@ export interface ReportPage
   /** The name of the run, such as the schema's name. */
   readonly title: string;
   readonly report: Report;
+  /** True if the data is generated. The page then opens with the costs and the banks, and suggests no next steps. */
+  readonly isSimulation?: boolean;
   /** The command that repeats the run. */
   readonly command: string;
   /** Null unless the simulator ran the protocol. */
@@ -67,7 +76,7 @@ export function reportPage(page: ReportPage): string {
     steps: stepsFigure(report),
     banks: banksFigure(report),
   };
-  const first = firstScreen({
+  const screen = {
     title,
     summary: report,
     findings: {
@@ -79,8 +88,31 @@ export function reportPage(page: ReportPage): string {
     // Naive broadcast has neither keys nor a seal.
     origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
     assurance: report.invariantsChecked ? 'all guarantees held' : null,
+  };
+  const sections = sectionsOf(page, figures);
+  const common = { title, figures: Object.values(figures) };
+  if (!page.isSimulation) return pageShell({ ...common, first: firstScreen(screen), sections });
+  const scope =
+    report.epochs > 1
+      ? html`<p class="soft">The figures are those of the last of ${report.epochs} epochs.</p>`
+      : html``;
+  return pageShell({
+    ...common,
+    first: html`${pageHeading(screen)}${scope}${costTiles(report)}`,
+    sections: inSimulationOrder(sections, resultTiles(report, screen.findings)),
   });
-  return pageShell({ title, first, sections: sectionsOf(page, figures), figures: Object.values(figures) });
+}
+
+/** The ids of the sections with which the page of a simulation begins. */
+const SIMULATION_FIRST = ['banks', 'suspicions', 'steps', 'traffic', 'timeline', 'epochs'];
+
+/** Puts the banks and the traffic before the result. The section on costs is dropped, since the page's top shows them. */
+function inSimulationOrder(sections: readonly Section[], result: Html): Section[] {
+  return [
+    ...SIMULATION_FIRST.flatMap((first) => sections.filter(({ id }) => id === first)),
+    ...(result.markup === '' ? [] : [{ id: 'result', title: 'Result', content: result }]),
+    ...sections.filter(({ id }) => id !== 'cost' && !SIMULATION_FIRST.includes(id)),
+  ];
 }
 
 type Figures = Readonly<Record<Figure['name'], Figure | null>>;
@@ -91,18 +123,18 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     ...resultSections(report, page),
     figures.keys && {
       id: 'keys',
-      title: 'What became of the keys',
+      title: 'Keys by class',
       content: html`${figureMarkup(figures.keys)}${keysNote(report)}`,
     },
     {
       id: 'banks',
       title: 'Banks',
-      content: banksTable(report.perBank, lostBy(breaks ?? []), page.skippedByBank ?? new Map()),
+      content: html`${banksTable(report.perBank, lostBy(breaks ?? []), page.skippedByBank ?? new Map())}${byzantineNote(report)}`,
     },
     report.suspicions.length > 0
       ? {
           id: 'suspicions',
-          title: 'Suspicions, none of them proof',
+          title: 'Unproven suspicions',
           content: bulletList(report.suspicions.map(suspicionInWords)),
         }
       : null,
@@ -110,7 +142,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     ...statisticsSections(report),
     report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
     report.oprf ? { id: 'oprf', title: 'OPRF and guesses', content: oprfTable(report) } : null,
-    { id: 'cost', title: 'What it cost', content: costTiles(report) },
+    { id: 'cost', title: 'Cost', content: costTiles(report) },
     figures.timeline && {
       id: 'timeline',
       title: 'Messages over time',
@@ -118,7 +150,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     },
     figures.steps && {
       id: 'steps',
-      title: 'Bytes by step',
+      title: 'Bytes by message type',
       content: html`${figureMarkup(figures.steps)}${report.protocol === 'naive' || !report.naive ? SCALE_NOTE : COMPARISON_NOTE}`,
     },
     figures.banks && {
@@ -162,8 +194,8 @@ function lostBy(breaks: readonly ShownBreak[]): Map<string, number> {
 const SCALE_NOTE = html`<p class="soft">The scale is logarithmic: each line is ten times the one before.</p>`;
 
 const COMPARISON_NOTE = html`<p class="soft">The scale is logarithmic: each line is ten times the one before. Naive broadcast
-carries the same canonical bytes and is measured in the same simulator; the lower bound is what each honest bank must at
-least receive of the result that it did not hold.</p>`;
+uses the same encoding and is measured in the same simulator. The lower bound is the size of the parts of the result that
+the honest banks did not already hold.</p>`;
 
 function keysNote({ keys, records }: Report): Html {
   return html`<p class="soft">${grouped(records)} keys in the union. Unanimous: all inputs hold the same record. Settled:

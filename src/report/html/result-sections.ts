@@ -69,7 +69,7 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
   const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
   return [
     ...(differences && differences.byField.length > 0
-      ? [{ id: 'totals', title: 'Who differs, and in what', content: totalsTables(differences) }]
+      ? [{ id: 'totals', title: 'Differences by bank and field', content: totalsTables(differences) }]
       : []),
     ...(analysis?.patterns.length
       ? [{ id: 'patterns', title: 'Patterns in the breaks', content: patternsList(analysis) }]

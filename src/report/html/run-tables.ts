@@ -1,10 +1,12 @@
 import type { BankReport, Report } from '../model/report.js';
 import {
+  BYZANTINE_STATE_NOTE,
   evidenceOf,
   outlierInWords,
   STATE_MEANING,
   STATE_WORD,
   STATISTICS_IN_WORDS,
+  shortRoot,
 } from '../text/bank-words.js';
 import { differingInWords, skippedInWords } from '../text/findings.js';
 import { counted } from '../text/numbers.js';
@@ -16,7 +18,7 @@ import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad', silent: 'soft' };
 
 /**
- * Renders every bank with its state, the evidence against it, and its costs.
+ * Renders every bank with its final state, its result root, the evidence against it, and its costs.
  * @param lost the number of keys on which each bank differs from the result, by name
  * @param skippedByBank the number of each bank's rows that were left out, by name
  */
@@ -30,30 +32,46 @@ export function banksTable(
     const adversary =
       bank.adversary === null
         ? html``
-        : html` <span class="soft">plays <span class="word">${bank.adversary}</span></span>`;
+        : html`<br><span class="soft">Byzantine: <span class="word">${bank.adversary}</span></span>`;
     const keys = lost.get(bank.id) ?? 0;
     const why = [
       evidence === '' ? meaningOf(bank, keys) : `${meaningOf(bank, keys)}: ${evidence}`,
       ...(keys === 0 ? [] : [differingInWords(keys)]),
       ...(skippedByBank.has(bank.id) ? [skippedInWords(skippedByBank.get(bank.id)!)] : []),
     ].join('; ');
-    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
+    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td><code class="word">${shortRoot(bank)}</code></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
   });
   return dataTable(
-    ['Bank', 'State', 'In words', ['Sent'], ['Received'], ['Disclosed'], ['Signatures'], ['Verifications']],
+    [
+      'Bank',
+      'Final state',
+      'Result root',
+      'Explanation',
+      ['Sent'],
+      ['Received'],
+      ['Disclosed'],
+      ['Signatures'],
+      ['Verifications'],
+    ],
     rows,
-    'State of every bank, and what taking part cost it',
+    'State of every bank, with its result root and its costs',
     { isLong: banks.length > 20, stacks: true },
   );
 }
 
+/** Renders the note on how to read a Byzantine bank's state, or nothing if no bank is Byzantine. */
+export const byzantineNote = ({ perBank, protocol }: Report): Html =>
+  protocol !== 'naive' && perBank.some(({ adversary }) => adversary !== null)
+    ? html`<p class="soft">${BYZANTINE_STATE_NOTE}</p>`
+    : html``;
+
 /**
- * Explains a bank's state. A `divergent` bank that differs on some `keys` is described as having lost
- * unusually often. Otherwise it gets the general text, since it may instead have computed another result.
+ * Explains a bank's state. A `divergent` bank that differs on some `keys` is described as
+ * outvoted. Otherwise it gets the general text, since it may instead have computed another result.
  */
 const meaningOf = ({ state }: BankReport, keys: number): string =>
   state === 'divergent' && keys > 0
-    ? 'sealed the common result, and its records lost unusually often'
+    ? 'sealed the common result, but was outvoted on unusually many keys'
     : STATE_MEANING[state];
 
 /** Renders the opened column statistics and any outliers. */
@@ -63,7 +81,7 @@ export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<R
       html`<tr><td>${field}</td>${decimalCell(count)}${decimalCell(sum)}${decimalCell(mean)}</tr>`,
   );
   const odd = outliers.map((outlier) => html`<li>${outlierInWords(outlier)}</li>`);
-  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. That a commitment is true to its bank's records is proven only where proofs are required, and an outlier is no accusation.</p>`;
+  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. A bank’s figures are proven to match its records only if the manifest requires proofs. An honest bank can be an outlier.</p>`;
   const shown =
     fields.length === 0
       ? html`<p>No field outside the key is a number.</p>`

@@ -46,6 +46,7 @@ section { padding: 1.3rem 1.4rem 1.4rem; margin-top: 1rem; scroll-margin-top: 1r
 .tile { max-width: 26rem; display: flex; flex-direction: column-reverse; justify-content: flex-end; padding: .8rem 1rem; }
 .tile dd { margin: 0; font-size: 1.45rem; line-height: 1.3; font-weight: 650; }
 .tile dt { color: var(--soft); font-size: .85rem; line-height: 1.4; }
+.root { margin: .9rem 0 0; } section > .tiles:first-of-type { margin-top: 0; }
 h2.next { margin: 1.2rem 0 .3rem; } ol.next { margin: 0; padding-left: 1.3rem; max-width: 50rem; }
 nav ul { display: flex; flex-wrap: wrap; gap: .25rem 1.2rem; list-style: none; margin: 1.2rem 0 0; padding: 0; font-size: .9rem; }
 nav ul { row-gap: 0; } nav a { display: inline-block; padding: .45rem 0; text-decoration: none; } nav a:hover { text-decoration: underline; }

@@ -1,6 +1,7 @@
 // The summary of a dry run that `reconcile` and `simulate` print.
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import {
+  BYZANTINE_STATE_NOTE,
   differenceInWords,
   evidenceOf,
   excessInWords,
@@ -8,9 +9,11 @@ import {
   STATE_MARK,
   STATE_WORD,
   STATISTICS_IN_WORDS,
+  shortRoot,
   suspicionInWords,
   toleranceInWords,
 } from '../text/bank-words.js';
+import { type Fact, labelledLines } from '../text/facts.js';
 import {
   bankInWords,
   differingInWords,
@@ -38,6 +41,7 @@ import { oprfFacts } from '../text/oprf-words.js';
 import { proofFacts } from '../text/proof-words.js';
 import {
   type Cell,
+  type Column,
   drawTable,
   LABEL_WIDTH,
   label,
@@ -45,6 +49,7 @@ import {
   stackedBar,
   truncated,
   widthOf,
+  wrapped,
 } from './layout.js';
 import type { Paint } from './paint.js';
 import { printable } from './printable.js';
@@ -55,7 +60,7 @@ import { printable } from './printable.js';
  */
 const MAX_LISTED = 20;
 
-/** Returns the summary of a run as lines for a terminal of 80 columns. */
+/** Returns the summary of a run on the user's own data, for a terminal of 80 columns. It opens with the result. */
 export function summarise(
   report: Report,
   title: string,
@@ -66,27 +71,67 @@ export function summarise(
     '',
     ...headline(report, title, paint, findings),
     '',
-    ...findingLines(report, findings, paint),
+    ...labelledLines(
+      [...resultFacts(report, findings), ...listed('Next', nextSteps(report, findings))],
+      paint,
+    ),
     '',
     ...(report.keys.total > 0 ? [...keyLines(report.keys, paint), ''] : []),
-    ...bankTable(report, findings, paint),
+    ...bankTable(report, findings, TRAFFIC_COLUMNS, paint),
     '',
     ...stepTable(report, paint),
     '',
-    ...factLines(report, paint),
+    ...labelledLines(
+      [
+        ...roundFacts(report),
+        ...trafficFacts(report),
+        ...otherFacts(report),
+        ...rootFacts(report),
+        timeFact(report),
+        ...problemFacts(report),
+      ],
+      paint,
+    ),
   ];
 }
+
+/**
+ * Returns the summary of a simulation, for a terminal of 80 columns. It opens with the cost of the run and the
+ * final state of each bank. It suggests no next steps, because the data is generated.
+ */
+export function summariseSimulation(
+  report: Report,
+  paint: Paint,
+  findings: Findings = NO_FINDINGS,
+): string[] {
+  const scope: Fact = ['Epochs', report.epochs > 1 ? 'the figures below are those of the last epoch' : null];
+  const hasNote = report.protocol !== 'naive' && report.perBank.some(({ adversary }) => adversary !== null);
+  const blocks = [
+    headline(report, 'Simulation', paint, findings),
+    labelledLines([scope, ...trafficFacts(report), ...roundFacts(report), ...rootFacts(report)], paint),
+    [
+      ...bankTable(report, findings, FINAL_STATE_COLUMNS, paint),
+      ...(hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : []),
+    ],
+    labelledLines(problemFacts(report), paint),
+    stepTable(report, paint),
+    report.keys.total > 0 ? keyLines(report.keys, paint) : [],
+    labelledLines([...resultFacts(report, findings), ...otherFacts(report), timeFact(report)], paint),
+  ];
+  return blocks.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
+}
+
+/** Returns one fact for each text. Only the first carries the label. */
+const listed = (name: string, texts: readonly string[]): Fact[] =>
+  texts.map((text, i) => [i === 0 ? name : '', text]);
 
 /** The most banks whose differences are described. */
 const MAX_DIFFERING = 3;
 
-/**
- * Returns the facts that a reader wants first: how much is agreed, what is open, who differs, and what to do.
- */
-function findingLines(report: Report, findings: Findings, paint: Paint): string[] {
-  const { differences } = findings;
+/** Returns the facts about the result: how much is agreed, what is open, and which banks differ. */
+function resultFacts(report: Report, { differences }: Findings): Fact[] {
   const open = openInWords(report);
-  const facts: [string, string][] = [];
+  const facts: Fact[] = [];
   if (isSound(report) && differences !== null) {
     facts.push(['Rows', rowsInWords(report, differences)]);
     if (open !== null) facts.push(['Open', open]);
@@ -96,13 +141,11 @@ function findingLines(report: Report, findings: Findings, paint: Paint): string[
       ...byBank.slice(0, MAX_DIFFERING).map(bankInWords),
       ...(rest > 0 ? [`and ${counted(rest, 'other bank')}`] : []),
     ];
-    facts.push(...banks.map((text, i): [string, string] => [i === 0 ? 'Differ most' : '', text]));
+    facts.push(...listed('Differences', banks));
     const tolerated = toleratedInWords(differences);
     if (tolerated !== null) facts.push(['Tolerated', tolerated]);
   }
-  const next = nextSteps(report, findings);
-  facts.push(...next.map((text, i): [string, string] => [i === 0 ? 'Next' : '', text]));
-  return facts.flatMap(([name, text]) => label(name, text, paint));
+  return facts;
 }
 
 /** Names the BLS backend and, if it is a fallback, the reason. */
@@ -129,54 +172,67 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
   ];
 }
 
+/** A column of the table of banks, between the name and the remarks. */
+interface BankColumn extends Column {
+  readonly cell: (bank: BankReport, paint: Paint) => Cell;
+}
+
+function stateCell({ state }: BankReport, paint: Paint): Cell {
+  const colour =
+    { agreed: paint.green, faulty: paint.red, silent: paint.dim }[state as string] ?? paint.yellow;
+  return { text: `${STATE_MARK[state]} ${STATE_WORD[state]}`, paint: colour };
+}
+
+const TRAFFIC_COLUMNS: readonly BankColumn[] = [
+  { title: 'state', align: 'left', cell: stateCell },
+  { title: 'sent', align: 'right', cell: ({ bytesSent }) => ({ text: byteSize(bytesSent) }) },
+  { title: 'received', align: 'right', cell: ({ bytesReceived }) => ({ text: byteSize(bytesReceived) }) },
+];
+
+const FINAL_STATE_COLUMNS: readonly BankColumn[] = [
+  {
+    title: 'role',
+    align: 'left',
+    cell: ({ adversary }) => ({ text: adversary === null ? 'honest' : 'Byzantine' }),
+  },
+  { title: 'final state', align: 'left', cell: stateCell },
+  { title: 'root', align: 'left', cell: (bank) => ({ text: shortRoot(bank) }) },
+];
+
 function bankTable(
-  report: Report,
+  { perBank }: Report,
   { skippedByBank = new Map(), differences }: Findings,
+  middle: readonly BankColumn[],
   paint: Paint,
 ): string[] {
   const differing = new Map(differences?.byBank.map(({ bank, keys }) => [bank, keys]));
-  const listed =
-    report.perBank.length <= MAX_LISTED
-      ? report.perBank
-      : report.perBank.filter(
-          (bank) => bank.state !== 'agreed' || bank.adversary !== null || skippedByBank.has(bank.id),
-        );
-  const rows = listed
-    .slice(0, MAX_LISTED)
-    .map((bank) => bankRow(bank, [differing.get(bank.id) ?? 0, skippedByBank.get(bank.id) ?? 0], paint));
-  const columns = [
+  const isNotable = ({ id, state, adversary }: BankReport): boolean =>
+    state !== 'agreed' || adversary !== null || skippedByBank.has(id);
+  const candidates = perBank.length <= MAX_LISTED ? perBank : perBank.filter(isNotable);
+  const rows = candidates.slice(0, MAX_LISTED).map((bank): Cell[] => {
+    const remarks = [
+      bank.adversary === null ? '' : `strategy ${bank.adversary}`,
+      evidenceOf(bank),
+      differingInWords(differing.get(bank.id) ?? 0),
+      skippedInWords(skippedByBank.get(bank.id) ?? 0),
+    ];
+    return [
+      { text: truncated(printable(bank.id), MAX_NAME) },
+      ...middle.map(({ cell }) => cell(bank, paint)),
+      { text: remarks.filter((remark) => remark !== '').join('; ') },
+    ];
+  });
+  const columns: Column[] = [
     { title: 'bank', align: 'left' },
-    { title: 'state', align: 'left' },
-    { title: 'sent', align: 'right' },
-    { title: 'received', align: 'right' },
+    ...middle,
     { title: 'remarks', align: 'left', shrinks: true },
-  ] as const;
-  const rest = report.perBank.length - rows.length;
+  ];
+  const rest = perBank.length - rows.length;
+  const unlisted = rows.length > 0 ? `and ${counted(rest, 'other bank')}` : counted(rest, 'bank');
+  const state = candidates.length > MAX_LISTED ? '; --json lists all' : ', which agreed';
   return [
     ...(rows.length > 0 ? drawTable(columns, rows, PAGE_WIDTH - 2, paint).map((line) => `  ${line}`) : []),
-    ...(rest > 0 ? [paint.dim(`  and ${counted(rest, 'other bank')}`)] : []),
-  ];
-}
-
-function bankRow(
-  bank: BankReport,
-  [differing, skipped]: readonly [keys: number, rows: number],
-  paint: Paint,
-): Cell[] {
-  const colour =
-    { agreed: paint.green, faulty: paint.red, silent: paint.dim }[bank.state as string] ?? paint.yellow;
-  const remarks = [
-    bank.adversary === null ? '' : `plays ${bank.adversary}`,
-    evidenceOf(bank),
-    differingInWords(differing),
-    skippedInWords(skipped),
-  ];
-  return [
-    { text: truncated(printable(bank.id), MAX_NAME) },
-    { text: `${STATE_MARK[bank.state]} ${STATE_WORD[bank.state]}`, paint: colour },
-    { text: byteSize(bank.bytesSent) },
-    { text: byteSize(bank.bytesReceived) },
-    { text: remarks.filter((remark) => remark !== '').join('; ') },
+    ...(rest > 0 ? [paint.dim(`  ${unlisted}${state}`)] : []),
   ];
 }
 
@@ -190,10 +246,10 @@ function stepTable({ messages, bytes }: Report, paint: Paint): string[] {
     { text: step },
     { text: grouped(messages.byStep[step] ?? 0) },
     { text: byteSize(size) },
-    { text: '█'.repeat(Math.round((size / (steps[0]?.[1] || 1)) * 34)) || '▏', paint: paint.blue },
+    { text: '█'.repeat(Math.round((size / (steps[0]?.[1] || 1)) * 32)) || '▏', paint: paint.blue },
   ]);
   const columns = [
-    { title: 'step', align: 'left' },
+    { title: 'message type', align: 'left' },
     { title: 'messages', align: 'right' },
     { title: 'bytes', align: 'right' },
     { title: '', align: 'left', shrinks: true },
@@ -234,63 +290,73 @@ function baselineLines({ bytes, naive, lowerBoundBytes, protocol, agreement }: R
   const compressed =
     compressedBytes === null
       ? '--compress also compares it with compressed broadcast'
-      : `${comparedWith(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
+      : `${comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast')} (${byteSize(compressedBytes)})`;
   const bound = ratio(bytes.total, lowerBoundBytes ?? 0);
   return [
     ...(saving === null ? [] : [`${saving} (${byteSize(naive.bytes)})`, compressed]),
-    ...(bound === null ? [] : [`${bound} the least possible (${byteSize(lowerBoundBytes!)})`]),
+    ...(bound === null ? [] : [`${bound} the lower bound (${byteSize(lowerBoundBytes!)})`]),
   ];
 }
 
-/** Returns the measured figures of a run, followed by suspicions and violations. */
-function factLines(report: Report, paint: Paint): string[] {
-  const { bytes, disclosed, protocol, agreement } = report;
-  const isNaive = protocol === 'naive';
-  const delays = agreement ? counted(report.rounds, 'message delay') : 'none';
-  const broken = excessInWords(report) === null ? 'Violation' : 'Not held';
-  const facts: [string, string][] = [
-    [
-      'Agreement',
-      isNaive ? delays : `${delays}, ${counted(report.views, 'view')}, ${counted(report.slots, 'slot')}`,
-    ],
-  ];
-  if (agreement && !isNaive && report.roundsToSeal !== null)
-    facts.push(['', `${counted(report.roundsToSeal, 'message delay')} until every honest bank has the seal`]);
-  facts.push([
-    'Traffic',
-    `${byteSize(bytes.total)} in ${counted(report.messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
+function trafficFacts(report: Report): Fact[] {
+  const { bytes, messages } = report;
+  return listed('Traffic', [
+    `${byteSize(bytes.total)} in ${counted(messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
+    ...baselineLines(report),
   ]);
-  for (const line of baselineLines(report)) facts.push(['', line]);
-  if (report.certificateBytes > 0)
-    facts.push([
-      'Certificate',
-      `${byteSize(report.certificateBytes)}, signatures by ${backend(report.cryptography)}`,
-    ]);
-  if (!isNaive) facts.push(['Profile', report.profile]);
-  facts.push([
-    'Disclosed',
-    `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,
+}
+
+function roundFacts({ agreement, protocol, rounds, roundsToSeal, views }: Report): Fact[] {
+  const inViews = protocol === 'naive' ? '' : ` in ${counted(views, 'view')}`;
+  if (!agreement) return [['Rounds', `no agreement${inViews}`]];
+  return listed('Rounds', [
+    `${counted(rounds, 'message delay')} to agree${inViews && `,${inViews}`}`,
+    ...(protocol === 'naive' || roundsToSeal === null
+      ? []
+      : [`${counted(roundsToSeal, 'message delay')} until every honest bank has the seal`]),
   ]);
-  facts.push(...statisticsFacts(report.statistics));
-  if (report.statisticsWithheld !== null) facts.push(['Statistics', report.statisticsWithheld]);
-  facts.push(...proofFacts(report), ...oprfFacts(report));
-  if (report.resultRoot !== '') {
-    if (report.accuracy !== null) facts.push(['Accuracy', accuracyOf(report)]);
-    facts.push(['Result', report.resultRoot]);
-  }
-  facts.push(['Took', duration(report.durationMs)]);
+}
+
+const rootFacts = ({ resultRoot }: Report): Fact[] =>
+  resultRoot === '' ? [] : [['Result root', resultRoot]];
+
+const timeFact = ({ durationMs }: Report): Fact => ['Run time', duration(durationMs)];
+
+/** Returns the facts about the certificate, privacy, statistics and accuracy. */
+function otherFacts(report: Report): Fact[] {
+  const { certificateBytes, cryptography, disclosed } = report;
   return [
-    ...facts.flatMap(([name, text]) => label(name, text, paint)),
-    ...report.tooDifferent.flatMap((each) => label('Too different', differenceInWords(each), paint)),
-    ...report.suspicions.flatMap((suspicion) => label('Suspected', suspicionInWords(suspicion), paint)),
-    ...report.violations.flatMap((violation) => label(broken, violation, paint)),
+    [
+      'Certificate',
+      certificateBytes > 0 ? `${byteSize(certificateBytes)}, signatures by ${backend(cryptography)}` : null,
+    ],
+    ['Profile', report.protocol === 'naive' ? null : report.profile],
+    [
+      'Disclosed',
+      `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,
+    ],
+    ...statisticsFacts(report.statistics),
+    ['Statistics', report.statisticsWithheld],
+    ...proofFacts(report),
+    ...oprfFacts(report),
+    ['Accuracy', report.resultRoot !== '' && report.accuracy !== null ? accuracyOf(report) : null],
+  ];
+}
+
+/** Returns the banks that could not be compared, the suspicions, and the violations of guarantees. */
+function problemFacts(report: Report): Fact[] {
+  const broken = excessInWords(report) === null ? 'Violation' : 'Not held';
+  return [
+    ...report.tooDifferent.map((each): Fact => ['Too different', differenceInWords(each)]),
+    ...report.suspicions.map((suspicion): Fact => ['Suspected', suspicionInWords(suspicion)]),
+    ...report.violations.map((violation): Fact => [broken, violation]),
   ];
 }
 
 /** The most fields whose statistics are listed. The JSON has all. */
 const MAX_FIELDS = 6;
 
-function statisticsFacts(statistics: Report['statistics']): [string, string][] {
+function statisticsFacts(statistics: Report['statistics']): Fact[] {
   if (statistics === null) return [];
   const { mode, banks, fields, outliers } = statistics;
   if (fields.length === 0) return [['Statistics', 'none: no field outside the key is a number']];
@@ -306,12 +372,12 @@ function statisticsFacts(statistics: Report['statistics']): [string, string][] {
     ...(rest > 0 ? [`and ${counted(rest, 'other field')}`] : []),
     ...outliers.map(outlierInWords),
   ];
-  return lines.map((line, i) => [i === 0 ? 'Statistics' : '', line]);
+  return listed('Statistics', lines);
 }
 
 function accuracyOf({ accuracy, resolvedCells, truthCells }: Report): string {
   const share = percent(accuracy ?? 0);
   return truthCells === null
     ? share
-    : `${share} of ${counted(truthCells, 'true cell')}, ${grouped(resolvedCells)} of them resolved`;
+    : `${share} of ${counted(truthCells, 'cell')} match the true data; ${grouped(resolvedCells)} were decided`;
 }

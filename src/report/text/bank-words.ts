@@ -15,9 +15,9 @@ import { counted, grouped } from './numbers.js';
 /** The meaning of each state of a bank, for a reader who does not know the protocol. */
 export const STATE_MEANING: Readonly<Record<BankState, string>> = {
   agreed: 'sealed the common result',
-  divergent: 'its records lost on unusually many settled keys, or it computed another result than was sealed',
-  behind: 'was heard of, but does not hold the sealed data yet',
-  silent: 'was not heard of',
+  divergent: 'was outvoted on unusually many keys, or computed a result that differs from the sealed one',
+  behind: 'sent messages, but does not have the sealed result yet',
+  silent: 'sent nothing, or stopped early',
   faulty: 'proven to have broken the protocol',
 };
 
@@ -41,6 +41,12 @@ export const STATE_MARK: Readonly<Record<BankState, string>> = {
   silent: '·',
   faulty: '✘',
 };
+
+/** Explains how to read the final state and result root of a simulated Byzantine bank. */
+export const BYZANTINE_STATE_NOTE =
+  'The guarantees cover only honest banks. A simulated Byzantine bank runs the normal code with altered data or ' +
+  'messages, and its root is the one that this code sealed. So “agreed” does not mean that it behaved. Only ' +
+  '“faulty” means that the honest banks have proof against it.';
 
 /** The kind of statement that was signed twice, for each kind of equivocation evidence. */
 const SIGNED: Readonly<Record<string, string>> = {
@@ -72,9 +78,9 @@ const FAULTS: Readonly<Record<string, string>> = {
 
 /** The description of each mode of column statistics. */
 export const STATISTICS_IN_WORDS: Readonly<Record<StatisticsMode, string>> = {
-  none: 'not opened',
-  aggregate: 'opened in sum only',
-  open: 'opened bank by bank',
+  none: 'not published',
+  aggregate: 'published as totals only',
+  open: 'published for each bank',
 };
 
 /** Describes how many banks there are and how many may be Byzantine. */
@@ -92,9 +98,13 @@ export function excessInWords({
 }: Pick<Report, 'faults'> & { readonly perBank: readonly Partial<BankReport>[] }): string | null {
   const byzantine = perBank.filter(({ adversary = null }) => adversary !== null).length;
   return byzantine > faults
-    ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine and ${faults === 0 ? 'none' : faults} may be, so nothing is promised`
+    ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine but the consortium tolerates ${faults === 0 ? 'none' : faults}, so no guarantee applies`
     : null;
 }
+
+/** Returns the first digits of a bank's result root, or `none` if the bank did not seal a result. */
+export const shortRoot = ({ resultRoot }: Pick<BankReport, 'resultRoot'>): string =>
+  resultRoot?.slice(0, 8) ?? 'none';
 
 /** Describes a bank whose statistics are unusual. */
 export function outlierInWords({ bank, field, figure }: StatisticsReport['outliers'][number]): string {
@@ -103,7 +113,7 @@ export function outlierInWords({ bank, field, figure }: StatisticsReport['outlie
 
 /** Describes a suspicion in words that cannot be mistaken for a proof. */
 export function suspicionInWords({ bank, reason, by }: SuspicionReport): string {
-  return `${bank}: ${reason}, say ${listedNames(by)}; this is no proof`;
+  return `${bank}: ${reason} (reported by ${listedNames(by)}, not proven)`;
 }
 
 /**

@@ -16,7 +16,7 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
     return [
       report.agreement
         ? 'Do not use this result: the violations show what went wrong'
-        : 'Find out which banks were not heard of, or differ too much, and run it again',
+        : 'Find out which banks were silent or differ too much, and run it again',
     ];
   const { differences, skippedRows, parseWarnings = [], reportOf = null } = findings;
   const steps = [

@@ -64,7 +64,7 @@ describe('concordat compare', () => {
     const lines = comparisonLines(comparison, FAULTS, paintFor({}, {}));
     expect(lines.filter((line) => [...line].length > 80)).toEqual([]);
     for (const text of [lines.join(), folder.text('page.html')])
-      expect(text).toMatch(/2n\(n − 1\)e.*✘ disagreement/s);
+      expect(text).toMatch(/Reconciliation.*Replicated log.*2n\(n − 1\)e.*✘ disagreement/s);
     expect(folder.text('page.html').match(/<canvas data-figure/g)).toHaveLength(9);
     expect(folder.text('page.html')).toContain('default-src &#39;none&#39;');
   });

@@ -16,7 +16,9 @@ describe('simulate', () => {
   it('prints a summary in 80 columns without colour on a pipe', async () => {
     const { code, stdout, stderr } = await concordat(cwd, ...SMALL);
     expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toContain('✔ agreed');
+    expect(stdout).toMatch(
+      /✔ agreed.*Traffic.*than naive broadcast.*Rounds.*bank-1 │ honest │ = agreed +│ [0-9a-f]{8} /s,
+    );
     expect(stdout).not.toContain('\u001b');
     for (const line of stdout.split('\n')) expect([...line].length).toBeLessThanOrEqual(80);
     expect(readdirSync(cwd)).toEqual([]);
@@ -94,6 +96,7 @@ describe('simulate', () => {
     );
     const again = JSON.parse((await concordat(cwd, ...command, '--json')).stdout);
     expect(page).toContain(again.resultRoot);
+    expect(page).not.toContain('What to do next');
     const more = ['maxDifferences', 'delta', 'schema', 'schemaDigest', 'absence'];
     const defaults = ['disputed', 'noise', 'latencyMs'];
     for (const name of [...Object.keys({ ...again.network, ...again.parameters }), ...more, ...defaults])
@@ -153,9 +156,9 @@ describe('simulate', () => {
       (await concordat(cwd, ...SMALL, '--statistics', mode)).stdout.replace(/\s+/g, ' ');
     expect(await shown('none')).not.toContain('Statistics');
     expect(await shown('aggregate')).toMatch(
-      /over all records of 4 banks, opened in sum only amount: 240 values, sum [\d,]+\.\d\d, mean/,
+      /over all records of 4 banks, published as totals only amount: 240 values, sum [\d,]+\.\d\d, mean/,
     );
-    expect(await shown('open')).toContain('over all records of 4 banks, opened bank by bank');
+    expect(await shown('open')).toContain('over all records of 4 banks, published for each bank');
     const help = (await concordat(cwd, 'simulate', '--help')).stdout.replace(/\s+/g, ' ');
     expect(help).toContain('none; aggregate, totals over all banks; open, for each bank');
   });
@@ -178,7 +181,7 @@ describe('simulate', () => {
     expect(run.code).toBe(1);
     expect(JSON.parse(run.stdout).agreement).toBe(false);
     expect(run.stderr).toBe(
-      'concordat: agreement was not reached: 2 banks are Byzantine and 1 may be, so nothing is promised\n',
+      'concordat: agreement was not reached: 2 banks are Byzantine but the consortium tolerates 1, so no guarantee applies\n',
     );
   });
 

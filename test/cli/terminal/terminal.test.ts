@@ -7,7 +7,7 @@ import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js
 import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/layout.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { printable } from '../../../src/report/terminal/printable.js';
-import { summarise } from '../../../src/report/terminal/summary.js';
+import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { evidenceInWords } from '../../../src/report/text/bank-words.js';
 import {
   byteSize,
@@ -271,6 +271,55 @@ describe('a table', () => {
   });
 });
 
+describe('the summary of a simulation', () => {
+  const perBank = [
+    sampleBank('a'),
+    sampleBank('b', { adversary: 'falsify' }),
+    sampleBank('c', { adversary: 'silent', state: 'silent', resultRoot: null }),
+    sampleBank('d', { adversary: 'withhold-slices', state: 'divergent', resultRoot: 'cd'.repeat(32) }),
+  ];
+
+  it('opens with the traffic, the rounds and the banks, and suggests no next step', () => {
+    const lines = summariseSimulation(sampleReport(), plain);
+    expect(lines[4]).toMatch(/^ {2}Traffic +568 kB/);
+    expect(lines.join('\n')).toMatch(
+      /43× less than naive.*Rounds +7.*Result root.*final state.*message type.*Keys/s,
+    );
+    expect(lines.join('\n')).not.toContain('Next');
+  });
+
+  it('shows the role, final state and own root of every bank within 80 columns', () => {
+    const lines = summariseSimulation(sampleReport({ perBank }), plain);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
+    const text = lines.join(' ').replace(/[\s│]+/g, ' ');
+    for (const row of [
+      'a honest = agreed abababab',
+      'b Byzantine = agreed abababab strategy falsify',
+      'c Byzantine · silent none',
+      'd Byzantine ≠ differs much cdcdcdcd',
+      '“agreed” does not mean that it behaved',
+    ])
+      expect(text).toContain(row);
+  });
+
+  it('explains Byzantine banks and names the last epoch only where that applies', () => {
+    const text = (changes: object) => summariseSimulation(sampleReport(changes), plain).join('\n');
+    expect(text({ perBank: [sampleBank('a')] })).not.toMatch(/The guarantees cover|last epoch/);
+    expect(text({ epochs: 2 })).toContain('those of the last epoch');
+  });
+
+  it('does not say that unlisted banks agreed if some did not', () => {
+    const many = (silent: number) =>
+      Array.from({ length: 100 }, (_, i) =>
+        sampleBank(`bank-${i}`, { state: i < silent ? 'silent' : 'agreed' }),
+      );
+    const text = (silent: number) =>
+      summariseSimulation(sampleReport({ perBank: many(silent) }), plain).join('\n');
+    expect(text(0)).toContain('  100 banks, which agreed');
+    expect(text(33)).toContain('and 80 other banks; --json lists all');
+  });
+});
+
 describe('the summary', () => {
   it('fits 80 columns and says what matters', () => {
     const lines = summarise(sampleReport(), 'accounts', plain);
@@ -279,9 +328,9 @@ describe('the summary', () => {
     for (const part of [
       '! agreed, 7 keys open',
       '✘ faulty',
-      'plays equivocate',
+      'strategy equivocate',
       '43× less than naive broadcast',
-      '16× less than naive broadcast compressed',
+      '16× less than compressed naive broadcast',
       '11 message delays until every honest bank has the seal',
       '1,234 messages',
       '567 kB',
@@ -336,11 +385,11 @@ describe('the summary', () => {
     const text = lines.join('\n').replace(/\s+/g, ' ');
     for (const part of [
       'of the disputed, 3 decided, 5 unresolved',
-      'Statistics over all records of 3 banks, opened bank by bank',
+      'Statistics over all records of 3 banks, published for each bank',
       'amount-0: 3,000 values, sum -1,234,567.80, mean none',
       'and 3 other fields',
       'b: its mean of amount-1 lies far from the others’',
-      'Suspected c: false share of the totals, say a, b; this is no proof',
+      'Suspected c: false share of the totals (reported by a, b, not proven)',
     ])
       expect(text).toContain(part);
   });
@@ -369,13 +418,13 @@ describe('the summary', () => {
     const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const nothing = { certificateBytes: 0, resultRoot: '', accuracy: 0, keys };
     const failed = summarise(sampleReport({ perBank, agreement: false, ...nothing }), 't', plain).join('\n');
-    expect(failed).toContain('2 banks are Byzantine and 1 may be, so nothing is promised');
+    expect(failed).toContain('2 banks are Byzantine but the consortium tolerates 1, so no guarantee applies');
     expect(failed).not.toMatch(/Keys|Result|Certificate|Accuracy|less than naive/);
     const broken = summarise(sampleReport({ perBank, violations: ['x'] }), 't', plain).join('\n');
     expect(broken).toContain('✘ too many Byzantine banks');
-    expect(broken).not.toMatch(/guarantee|Violation/);
+    expect(broken).not.toMatch(/guarantee was broken|Violation/);
     expect(summarise(sampleReport({ violations: ['x'] }), 't', plain).join('\n')).not.toContain(
-      'no guarantee',
+      'no guarantee applies',
     );
   });
 
@@ -396,7 +445,7 @@ describe('the summary', () => {
     const naive = { protocol: 'naive', certificateBytes: 0, views: 0, slots: 0, keys };
     const text = summarise(sampleReport(naive), 't', plain).join('\n');
     expect(text).toMatch(/Keys +60\n/);
-    expect(text).toMatch(/Agreement +7 message delays\n/);
+    expect(text).toMatch(/Rounds +7 message delays to agree\n/);
     expect(text).not.toMatch(/Certificate|0 views|naive broadcast|unanimous/);
   });
 

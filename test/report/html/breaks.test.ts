@@ -46,7 +46,7 @@ describe('the breaks', () => {
     const again = { ...aBreak, field: 'amount' };
     const breaks = [aBreak, again, { ...aBreak, key: '2' }, unresolved];
     const text = outside(page(sampleReport({ perBank }), { breaks }));
-    expect(text).toMatch(/its records lost unusually often; differs on 2 keys</);
+    expect(text).toMatch(/but was outvoted on unusually many keys; differs on 2 keys</);
     expect(text.match(/differs on/g)).toHaveLength(1);
   });
 

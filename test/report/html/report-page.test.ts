@@ -43,7 +43,7 @@ describe('the page', () => {
 
   it('is well-formed: every element is closed in order', () => {
     const open: string[] = [];
-    const empty = new Set(['meta', 'input']);
+    const empty = new Set(['meta', 'input', 'br']);
     for (const [, slash, name] of outside(everything())
       .replace('<!doctype html>', '')
       .matchAll(/<(\/?)([a-z0-9]+)[^>]*>/g)) {
@@ -53,12 +53,22 @@ describe('the page', () => {
     expect(open).toEqual([]);
   });
 
+  it('of a simulation opens with the costs and the banks, and suggests no next step', () => {
+    const markup = outside(page(sampleReport(), { isSimulation: true }));
+    expect(/<header>.*<\/header>/s.exec(markup)![0]).toMatch(/568 kB.*43× less.*7 rounds.*Result root/s);
+    const ids = [...markup.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);
+    expect(ids.slice(0, 5)).toEqual(['banks', 'steps', 'traffic', 'timeline', 'result']);
+    expect(markup).not.toMatch(/What to do next|id="cost"/);
+    expect(markup).toMatch(
+      /bank-04.*Byzantine: .*equivocate.*faulty.*abababab.*does not mean that it behaved/s,
+    );
+  });
+
   it('has no section and no bank state that the guide does not explain', () => {
     const guide = readFileSync(join(import.meta.dirname, '../../../docs/guides/read-a-report.md'), 'utf8');
-    const explained = [...guide.matchAll(/^## (.*)$/gm)].flatMap(([, heading]) => [
-      heading!,
-      ...heading!.split(', '),
-    ]);
+    const explained = [...guide.matchAll(/^## (.*)$|\*\*(.*?)\*\*/gm)].map(
+      ([, heading, bold]) => heading ?? bold,
+    );
     const titles = [...outside(everything()).matchAll(/<h2[^>]*>([^<]*)</g)].map(([, title]) => title!);
     expect(titles).toHaveLength(16);
     for (const title of titles) expect(explained).toContain(title.replace(/ \([0-9,]+\)$/, ''));
@@ -82,7 +92,8 @@ describe('the page', () => {
       'latencyMinMs',
       'divergence',
       'npx concordat simulate',
-      '43× less than naive broadcast, 16× less than that compressed',
+      '<dt>than naive broadcast (24.4 MB)</dt><dd>43× less</dd>',
+      '<dt>than compressed naive broadcast (9.10 MB)</dt><dd>16× less</dd>',
       '11 to the seal',
     ])
       expect(markup).toContain(text);
@@ -96,8 +107,8 @@ describe('the page', () => {
     for (const text of [
       '<td class="number" data-value="-1234567.8">-1,234,567.80</td>',
       'its mean of amount lies far from the others’',
-      'opened bank by bank',
-      'c: false share, say a; this is no proof',
+      'published for each bank',
+      'c: false share (reported by a, not proven)',
       'Disputed fields, decided (1)',
       '<td>disclosureRateLimit</td><td><code>16384</code></td>',
     ])
@@ -107,7 +118,7 @@ describe('the page', () => {
   it('has no section for what a run does not have', () => {
     const bare = page(undefined, { timeline: null, breaks: null, decided: null });
     expect(outside(bare)).not.toMatch(
-      /Column statistics|Suspicions|Disputed fields|Breaks|What went between/,
+      /Column statistics|suspicions|Disputed fields|Breaks|What went between/,
     );
     expect(page(sampleReport({ statistics: { ...statistics, fields: [], outliers: [] } }))).toContain(
       'No field outside the key is a number',
@@ -136,10 +147,12 @@ describe('the page', () => {
     );
     const broken = page(sampleReport({ perBank, violations: ['x'] }));
     expect(broken).toContain('✘ Too many Byzantine banks');
-    expect(broken).toContain('2 banks are Byzantine and 1 may be, so nothing is promised.');
+    expect(broken).toContain(
+      '2 banks are Byzantine but the consortium tolerates 1, so no guarantee applies.',
+    );
     expect(broken).not.toContain('A guarantee was broken');
     const none = page(sampleReport({ agreement: false, certificateBytes: 0, resultRoot: '', accuracy: 0 }));
-    expect(outside(none)).not.toMatch(/than naive broadcast|in the certificate|true cells/);
+    expect(outside(none)).not.toMatch(/than naive broadcast|in the certificate|true data/);
     expect(page(sampleReport({ faults: 0 }))).toContain('4 banks, none of which may be Byzantine');
   });
 
@@ -220,7 +233,7 @@ describe('the figures', () => {
   it('set bytes beside naive broadcast and the lower bound, in all and for every bank', () => {
     const { steps, banks } = figures(page());
     expect(steps.rows.map(({ name }: { name: string }) => name)).toEqual([
-      'all steps',
+      'all messages',
       'draft',
       'commit-vote',
       'new-view',

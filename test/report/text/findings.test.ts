@@ -56,7 +56,7 @@ describe('the first screen', () => {
     for (const part of [
       'Rows 95 agreed, 2 in part, of 100 keys',
       'Open 5 keys: 2 unresolved, 3 unvouched',
-      'Differ most b on 40 keys: city (39)',
+      'Differences b on 40 keys: city (39)',
       'and 2 other banks',
       'Tolerated 12 values of amount within tolerance of the agreed ones: no breaks',
       'Next Settle 2 unresolved keys with the holders, first in breaks.csv',
