@@ -1,4 +1,4 @@
-// Explores the models within larger bounds than the tests do, and prints the counts. See docs/old/model.md.
+// Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   npm run model               runs all parts
 //   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, barrier, oprf-key, holder-threshold, slices

@@ -45,7 +45,7 @@ const CALM = {
 /** The time, in Δ, that an epoch may take after the network has healed. Campaigns allow more, as their views grow long. */
 const PATIENCE = 200;
 
-/** The label of the random stream for faults. The seeds in docs/generated/mutations.md depend on it. */
+/** The label of the random stream for faults. Changing it changes the scenario of every seed. */
 const FAULT_STREAM = 'planted';
 
 /** Returns a function that runs the scenario of a seed and returns the violations that the invariant checkers report. */

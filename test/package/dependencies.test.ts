@@ -9,15 +9,17 @@ import { textOf } from './documents.js';
 import { PACKAGE, runtimePackages } from './installed.js';
 
 const text = textOf('docs/reference/dependencies.md');
-/** Rows of the tables: a package with its version and size in kB, and what is said of it. */
-const rows = [...text.matchAll(/^\| `([^`]+)` \| ([\d.]+) \| (\d+) \| (.+) \|$/gm)].map(
-  ([, name, version, kB, why]) => ({ name: name!, version: version!, kB: Number(kB), why: why! }),
-);
 /** Packages at the top of node_modules that users of this one get, of this platform; others lie within these. */
 const installed = [...runtimePackages()].filter(
   ([place]) => place.lastIndexOf('node_modules/') === 0 && existsSync(join(ROOT, place)),
 );
-const nameOf = (place: string): string => place.replace('node_modules/', '');
+
+/** Returns the package names in the section with this heading. */
+function packagesUnder(heading: string, line: RegExp): string[] {
+  const section = text.split(/^## /m).find((each) => each.startsWith(heading))!;
+  const names = [...section.match(line)!.join('\n').matchAll(/`([^`]+)`/g)].map(([, name]) => name!);
+  return [...new Set(names)].filter((name) => name !== 'private').sort();
+}
 
 function kilobytes(place: string): number {
   const files = readdirSync(join(ROOT, place), { recursive: true, withFileTypes: true });
@@ -28,44 +30,22 @@ function kilobytes(place: string): number {
 }
 
 describe('docs/reference/dependencies.md', () => {
-  it('names each package that is asked for directly, in its version, with a reason', () => {
-    const asked = { ...PACKAGE.dependencies, ...PACKAGE.optionalDependencies };
-    const told = rows.filter(({ why }) => !why.startsWith('`'));
-    expect(Object.fromEntries(told.map(({ name, version }) => [name, version]))).toEqual(asked);
-    for (const { why } of told) expect(why.length).toBeGreaterThan(20);
-  });
-
-  it('counts them: seventeen, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(17);
+  it('names and counts the direct dependencies, whose versions are exact', () => {
+    const direct = { ...PACKAGE.dependencies, ...PACKAGE.optionalDependencies };
+    expect(packagesUnder('What is installed', /^- .*/gm)).toEqual(Object.keys(direct).sort());
+    expect(text).toContain(`${Object.keys(PACKAGE.dependencies).length} direct dependencies and one optional one`);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
-    expect(text).toContain(
-      'Seventeen packages are asked for directly, one more is optional, and 25 come with them.',
-    );
-    const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
-    const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 18 + 1).toBe(25);
-    expect(nested).toEqual([
-      'node_modules/micro-packed/node_modules/@scure/base',
-      'node_modules/string-width/node_modules/strip-ansi',
-    ]);
+    for (const version of Object.values(direct)) expect(version).toMatch(/^\d+\.\d+\.\d+$/);
   });
 
-  it('names everything that is installed, in its version, and nothing else', () => {
-    const portable = (name: string): boolean => !name.startsWith('@chainsafe/blst-');
-    const told = rows.map(({ name, version }) => [name, version]).filter(([name]) => portable(name!));
-    const found = installed.map(([place, { version }]) => [nameOf(place), version]);
-    expect(Object.fromEntries(told)).toEqual(Object.fromEntries(found.filter(([name]) => portable(name!))));
+  it('names the peer dependencies', () => {
+    expect(packagesUnder('What you install', /^\| .*/gm)).toEqual(Object.keys(PACKAGE.peerDependencies).sort());
   });
 
   it('has the sizes as they are', () => {
-    for (const { name, kB } of rows) {
-      const place = join('node_modules', name);
-      if (existsSync(join(ROOT, place))) expect(Math.abs(kilobytes(place) - kB), name).toBeLessThanOrEqual(1);
-    }
-    const inlined = Math.round(reedSolomonModule().length / 1000);
-    expect(text).toContain(`a WebAssembly module of ${inlined} kB`);
-    const total = rows.reduce((sum, { kB }) => sum + kB, 0) / 1000;
-    expect(text).toContain(`Together they take ${total.toFixed(1)} MB`);
+    expect(text).toContain('they take less than 15 MB');
+    expect(installed.reduce((sum, [place]) => sum + kilobytes(place), 0)).toBeLessThan(15_000);
+    expect(text).toContain(`a WebAssembly module of ${Math.round(reedSolomonModule().length / 1000)} kB`);
   });
 
   it('is right that all licences are permissive, and that none runs a script when it is installed', () => {

@@ -1,4 +1,4 @@
-// Compares the cryptography with other packages and writes its section of tools/bench/results.md.
+// Compares the cryptography with other packages and writes its section of docs/generated/benchmarks.md.
 //
 // `npm run bench` measures everything, in about seven minutes. `npm run bench -- sketch merkle` measures only
 // these subjects, and only prints the result.

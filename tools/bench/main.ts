@@ -1,4 +1,4 @@
-// Four benchmarks, each with its own sections of tools/bench/results.md.
+// Four benchmarks, each with its own sections of docs/generated/benchmarks.md.
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
 //   npm run bench -- --against COMMIT   whole epochs, compared with another build; see --help

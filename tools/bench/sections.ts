@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 /** The file that results are written to. */
-export const RESULTS = 'tools/bench/results.md';
+export const RESULTS = 'docs/generated/benchmarks.md';
 
 const headingOf = (section: string): string => section.split('\n', 1)[0]!;
 

@@ -1,4 +1,4 @@
-// Runs real node processes under faults: see docs/old/harness.md. If a check fails, it keeps the logs and exits
+// Runs real node processes under faults: see docs/explanation/testing.md. If a check fails, it keeps the logs and exits
 // with 1.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

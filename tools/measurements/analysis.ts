@@ -1,10 +1,9 @@
-// Measures epochs without disputes and compares them with their formulas. Prints the tables of docs/old/analysis.md
-// and draws docs/messages.svg.
+// Measures epochs without disputes and compares them with their formulas. `npm run measure -- formulas` writes its
+// tables to docs/generated/measurements.md.
 //
 //   node tools/run.mjs tools/measurements/analysis.ts [--max-banks N]
 //
-// Run it in the repository's root. It exits with 1 if a count or a time differs from its formula.
-import { writeFileSync } from 'node:fs';
+// It exits with 1 if a count or a time differs from its formula.
 import { parseArgs } from 'node:util';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import type { Input } from '../../src/protocol/wire/effects.js';
@@ -37,7 +36,7 @@ const sum = (counts: Measured['messages']): number =>
   Object.values(counts).reduce((total, count) => total + count, 0);
 
 function table(title: string, header: readonly string[]): void {
-  console.log(`\n${title}\n`);
+  console.log(`\n## ${title}\n`);
   printHeader(header);
 }
 
@@ -49,11 +48,9 @@ function against(measured: number, formula: number): string {
 
 const inDelta = (ms: number): number => Number((ms / DELTA).toFixed(2));
 
-table('messages', ['n', 'f', 'nothing dealt', 'formula', 'all deal', 'formula']);
-const points: { n: number; count: number }[] = [];
+table('Messages', ['n', 'f', 'without statistics', 'formula', 'with statistics', 'formula']);
 for (const n of upTo(SIZES)) {
   const count = sum((await measure({ banks: n, dealt: false })).messages);
-  points.push({ n, count });
   const cells = [n, maxFaults(n), against(count, linearMessages(n)), linearMessages(n)];
   if (!DEALT_SIZES.includes(n)) printRow([...cells, '', '']);
   else {
@@ -62,9 +59,8 @@ for (const n of upTo(SIZES)) {
     printRow([...cells, against(sum((await measure(subject)).messages), formula), formula]);
   }
 }
-writeFileSync('docs/messages.svg', plot(points));
 
-table('votes to all', [
+table('Votes to all', [
   'n',
   'delays',
   'formula',
@@ -90,10 +86,10 @@ for (const n of upTo([4, 10, 31])) {
   ]);
 }
 
-table('silent leaders', [
+table('Silent leaders', [
   'n',
   'f',
-  'k',
+  'silent leaders',
   'views',
   'agreed after, Δ',
   'formula',
@@ -120,7 +116,7 @@ for (const n of upTo([4, 7, 10]))
     ]);
   }
 
-table('partitions', ['n', 'lasts, Δ', 'agreed after it heals, delays', 'formula', 'messages']);
+table('Network partitions', ['n', 'lasts, Δ', 'agreed after it heals, delays', 'formula', 'messages']);
 for (const n of upTo([4, 10]))
   for (const partition of [5, 20, 100, 1000]) {
     const subject = { banks: n, dealt: false, partition };
@@ -133,9 +129,9 @@ for (const n of upTo([4, 10]))
 for (const dealt of [false, true]) {
   const measured: (Measured & { n: number })[] = [];
   for (const n of upTo(DETAILED_SIZES)) measured.push({ n, ...(await measure({ banks: n, dealt })) });
-  const state = dealt ? 'all deal' : 'nothing dealt';
+  const state = dealt ? 'with statistics' : 'without statistics';
   const sizes = measured.map(({ n }) => `n = ${n}`);
-  table(`bytes, ${state}: messages × bytes of one`, ['message', ...sizes]);
+  table(`Number × bytes of each message, ${state}`, ['message', ...sizes]);
   for (const type of measured[0]!.bytes.keys())
     printRow([
       type,
@@ -148,10 +144,10 @@ for (const dealt of [false, true]) {
     'all, bytes',
     ...measured.map(({ bytes }) => [...bytes.values()].reduce((all, { total }) => all + total, 0)),
   ]);
-  table(`operations, ${state}: leader, other bank`, ['operation', ...sizes]);
+  table(`Operations of the leader and of another bank, ${state}`, ['operation', ...sizes]);
   for (const name of Object.keys(measured[0]!.leader) as (keyof Operations)[])
     printRow([name, ...measured.map(({ leader, follower }) => `${leader[name]}, ${follower[name]}`)]);
-  table(`memory, ${state}`, ['', ...sizes]);
+  table(`Memory, ${state}`, ['', ...sizes]);
   printRow([
     'log, bytes: min, max',
     ...measured.map(({ logBytes }) => `${Math.min(...logBytes)}, ${Math.max(...logBytes)}`),
@@ -169,41 +165,4 @@ async function memoryOf(subject: Subject, inputs: readonly Input[]): Promise<num
   const banks = [];
   for (let i = 0; i < 5; i++) banks.push(await replayed(subject, inputs));
   return (memoryAfterGc().heapUsed - before) / banks.length;
-}
-
-/** Draws messages against n as SVG: measurements as dots, the formula as a line, and naive broadcast dashed. */
-function plot(measured: readonly { n: number; count: number }[]): string {
-  const width = 720;
-  const height = 420;
-  // The margins around the plot area.
-  const left = 64;
-  const bottom = 48;
-  const top = 24;
-  const maxN = 104;
-  const maxMessages = 1000;
-  const x = (n: number) => left + ((width - left - 24) * n) / maxN;
-  const y = (messages: number) => height - bottom - ((height - bottom - top) * messages) / maxMessages;
-  const line = (counts: readonly [number, number][]) =>
-    counts.map(([n, count]) => `${x(n).toFixed(1)},${y(count).toFixed(1)}`).join(' ');
-  const range = (to: number) => Array.from({ length: to - 3 }, (_, i) => i + 4);
-  const naive = range(22).map((n): [number, number] => [n, 2 * n * (n - 1)]);
-  const ticks = (at: readonly number[], draw: (value: number) => string) => at.map(draw).join('\n');
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="13">
-<title>Messages of an epoch without disputes, by the number of banks</title>
-<rect width="${width}" height="${height}" fill="#fff"/>
-${ticks(
-  [0, 200, 400, 600, 800, 1000],
-  (count) =>
-    `<line x1="${left}" x2="${width - 24}" y1="${y(count)}" y2="${y(count)}" stroke="#ddd"/><text x="${left - 8}" y="${y(count) + 4}" text-anchor="end">${count}</text>`,
-)}
-${ticks([4, 10, 22, 31, 40, 52, 64, 82, 100], (n) => `<text x="${x(n)}" y="${height - bottom + 18}" text-anchor="middle">${n}</text>`)}
-<text x="${(width + left) / 2}" y="${height - 8}" text-anchor="middle">banks, n</text>
-<text transform="translate(16 ${(height - bottom + top) / 2}) rotate(-90)" text-anchor="middle">messages in an epoch</text>
-<polyline points="${line(naive)}" fill="none" stroke="#a33" stroke-dasharray="5 4"/>
-<text x="${x(23)}" y="${y(960)}" fill="#a33">naive broadcast, 2n(n − 1)</text>
-<polyline points="${line(range(100).map((n) => [n, linearMessages(n)]))}" fill="none" stroke="#247"/>
-<text x="${x(66)}" y="${y(430)}" fill="#247">8(n − 1) + 3f; dots: measured</text>
-${measured.map(({ n, count }) => `<circle cx="${x(n).toFixed(1)}" cy="${y(count).toFixed(1)}" r="4" fill="#247"/>`).join('\n')}
-</svg>
-`;
 }

@@ -1,4 +1,4 @@
-// Measures what one Byzantine bank among four costs the others, for each strategy: the table of docs/explanation/costs.md.
+// Measures what one Byzantine bank among four costs the others, for each strategy.
 //
 //   node tools/run.mjs tools/measurements/attack-costs.ts [--only NAME[,NAME…]] [--records N] [--seeds N]
 //

@@ -1,4 +1,4 @@
-// Measures what OPRF outputs cost a node, and prints the table of docs/old/private-profile.md.
+// Measures what OPRF outputs cost a node, and prints a table.
 //
 //   npm run build && node tools/measurements/oprf-costs.mjs [--records N] [--threads N]
 //

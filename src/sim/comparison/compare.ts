@@ -161,7 +161,7 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
 }
 
 /**
- * Returns the costs of reconciliation from docs/old/analysis.md and docs/old/complexity.md, without the records that
+ * Returns the costs of reconciliation from docs/explanation/costs.md, without the records that
  * banks lack.
  */
 function reconciliationTextbook(protocol: string, n: number): Textbook {

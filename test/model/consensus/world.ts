@@ -1,7 +1,7 @@
 /**
  * The model of consensus: an explicit-state model of the n − f honest banks, whose every step is taken by the
  * protocol's own `Safety` and `WriteAheadLog`. This file defines the states and moves. explore.ts and
- * ranked.ts search them, and docs/old/model.md describes what is checked and what is abstracted.
+ * ranked.ts search them, and docs/explanation/testing.md describes what is checked and what is abstracted.
  */
 
 import type { Slot } from '../../../src/protocol/signing/slot.js';

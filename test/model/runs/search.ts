@@ -1,6 +1,6 @@
 // A model of runs within one epoch: three honest banks, and one Byzantine bank that leads every view, signs
 // everything and hides certificates. A view is one step here; the consensus model covers the order of the
-// messages within it. See docs/old/model.md.
+// messages within it. See docs/explanation/testing.md.
 
 /** The rules that the model checks. Each can be changed to show that it is needed. */
 export interface RunRules {

@@ -1,4 +1,4 @@
-// Measures whole epochs with two builds, one after the other, and writes their sections of tools/bench/results.md.
+// Measures whole epochs with two builds, one after the other, and writes their sections of docs/generated/benchmarks.md.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -81,7 +81,7 @@ try {
     const records = Number(values.records ?? RECORDS[part]);
     const section = [
       `# Scale: ${part}`,
-      `\`npm run bench -- scale ${part}\`: ${grouped(records)} records a bank, measured once. [What it means](../docs/old/scale.md).`,
+      `\`npm run bench -- scale ${part}\`: ${grouped(records)} records a bank, measured once. [What it means](../explanation/costs.md).`,
       describeHost(),
       [
         '| run | stage | processor | peak of memory | result |',

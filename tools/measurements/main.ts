@@ -1,0 +1,100 @@
+// Runs measurements, and replaces their sections of docs/generated/measurements.md with the output.
+//
+//   npm run measure -- NAME…
+//
+// Without a name it lists the measurements. A measurement that fails leaves its section as it was.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeSection } from '../bench/sections.js';
+
+const FILE = 'docs/generated/measurements.md';
+
+interface Measurement {
+  readonly title: string;
+  /** Explains the setting and the columns. */
+  readonly legend: string;
+  /** The arguments of `node`, separated by spaces. */
+  readonly program: string;
+  /** Marks output that is not Markdown, and so goes into a code block. */
+  readonly isPlainText?: boolean;
+}
+
+const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
+  simulations: {
+    title: 'Simulated epochs',
+    legend:
+      'Each row is the last epoch of `concordat simulate` with these options. The bytes of the OPRF are not part of the other columns.',
+    program: 'tools/run.mjs tools/measurements/simulations.ts',
+  },
+  formulas: {
+    title: 'Formulas and measurements',
+    legend:
+      'All banks hold the same 24 records, and every message takes Δ/10. Votes go to the leader, except in the table of votes to all.',
+    program: 'tools/run.mjs tools/measurements/analysis.ts --max-banks 31',
+  },
+  engines: {
+    title: 'Replication engines',
+    legend: 'The three engines order the same operations in the simulator.',
+    program: 'dist/cli/main.js compare --banks 4,10,31 --records 0 --faults-up-to 4',
+    isPlainText: true,
+  },
+  oprf: {
+    title: 'OPRF evaluations at a node',
+    legend: 'One client and three servers run in four processes. Times are processor time, except the column "wall".',
+    program: 'tools/measurements/oprf-costs.mjs --records 2000',
+  },
+  attacks: {
+    title: 'Costs of attacks',
+    legend:
+      'One of four banks with 200 records is Byzantine, and either follows or leads the first view. The bytes of the honest banks and the time of a view are multiples of those in an honest run.',
+    program: 'tools/run.mjs tools/measurements/attack-costs.ts',
+  },
+  privacy: {
+    title: 'What attackers learn',
+    legend:
+      'Seven banks run 20 epochs on data that is easy to guess. The columns count records by the number of honest banks that hold them.',
+    program: 'tools/run.mjs tools/measurements/privacy.ts',
+  },
+  'leader-schedule': {
+    title: 'Bias of the leader schedule',
+    legend: 'The table gives the share of epochs in which a Byzantine bank leads first, for each strategy.',
+    program: 'tools/run.mjs tools/measurements/leader-schedule.ts',
+  },
+  'post-quantum': {
+    title: 'Post-quantum signatures',
+    legend: 'Times are mean processor time.',
+    program: 'tools/run.mjs tools/measurements/post-quantum.ts 2',
+  },
+};
+
+/** Runs a measurement and returns its section, or null if it failed. */
+function measure(name: string, { title, legend, program, isPlainText }: Measurement): string | null {
+  const { status, stdout } = spawnSync(process.execPath, program.split(' '), {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  console.log(stdout);
+  if (status !== 0) return null;
+  const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim();
+  const date = new Date().toISOString().slice(0, 10);
+  const output = stdout.replace(/^\n+/, '').trimEnd();
+  return [
+    `# ${title}`,
+    `\`npm run measure -- ${name}\` ran \`node ${program}\` at commit ${commit} on ${date}.`,
+    legend,
+    isPlainText ? `\`\`\`text\n${output}\n\`\`\`` : output,
+  ].join('\n\n');
+}
+
+const names = process.argv.slice(2);
+if (names.length === 0 || names.some((name) => !Object.hasOwn(MEASUREMENTS, name))) {
+  console.error(`usage: npm run measure -- NAME…\nnames: ${Object.keys(MEASUREMENTS).join(', ')}`);
+  process.exit(2);
+}
+for (const name of names) {
+  const section = measure(name, MEASUREMENTS[name]!);
+  if (section !== null) writeSection(FILE, section);
+  else {
+    console.error(`measure: ${name} failed, so its section is unchanged`);
+    process.exitCode = 1;
+  }
+}
