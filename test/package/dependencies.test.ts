@@ -17,7 +17,12 @@ const installed = [...runtimePackages()].filter(
 /** Returns the package names in the section with this heading. */
 function packagesUnder(heading: string, line: RegExp): string[] {
   const section = text.split(/^## /m).find((each) => each.startsWith(heading))!;
-  const names = [...section.match(line)!.join('\n').matchAll(/`([^`]+)`/g)].map(([, name]) => name!);
+  const names = [
+    ...section
+      .match(line)!
+      .join('\n')
+      .matchAll(/`([^`]+)`/g),
+  ].map(([, name]) => name!);
   return [...new Set(names)].filter((name) => name !== 'private').sort();
 }
 
@@ -33,13 +38,17 @@ describe('docs/reference/dependencies.md', () => {
   it('names and counts the direct dependencies, whose versions are exact', () => {
     const direct = { ...PACKAGE.dependencies, ...PACKAGE.optionalDependencies };
     expect(packagesUnder('What is installed', /^- .*/gm)).toEqual(Object.keys(direct).sort());
-    expect(text).toContain(`${Object.keys(PACKAGE.dependencies).length} direct dependencies and one optional one`);
+    expect(text).toContain(
+      `${Object.keys(PACKAGE.dependencies).length} direct dependencies and one optional one`,
+    );
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     for (const version of Object.values(direct)) expect(version).toMatch(/^\d+\.\d+\.\d+$/);
   });
 
   it('names the peer dependencies', () => {
-    expect(packagesUnder('What you install', /^\| .*/gm)).toEqual(Object.keys(PACKAGE.peerDependencies).sort());
+    expect(packagesUnder('What you install', /^\| .*/gm)).toEqual(
+      Object.keys(PACKAGE.peerDependencies).sort(),
+    );
   });
 
   it('has the sizes as they are', () => {

@@ -13,7 +13,9 @@ export function mutationsPage(): string {
       '',
       '| Mutation | The mutated code… | Guarantee or consequence |',
       '|---|---|---|',
-      ...group.map(({ name, fault, guarantee }) => `| \`${name}\` | ${escaped(fault)} | ${escaped(guarantee)} |`),
+      ...group.map(
+        ({ name, fault, guarantee }) => `| \`${name}\` | ${escaped(fault)} | ${escaped(guarantee)} |`,
+      ),
     ];
   });
   return [

@@ -14,7 +14,9 @@ const nameAt = (path: string): string => path.split('node_modules/').at(-1) || '
 
 /** Returns docs/generated/packages.md: every package that the lock file installs for a user. */
 export function packagesPage(): string {
-  const lock = JSON.parse(readFileSync('package-lock.json', 'utf8')) as { packages: Record<string, LockEntry> };
+  const lock = JSON.parse(readFileSync('package-lock.json', 'utf8')) as {
+    packages: Record<string, LockEntry>;
+  };
   const installed = Object.entries(lock.packages).filter(([, { dev, devOptional }]) => !dev && !devOptional);
   // A package's own copy of a dependency takes precedence over the one at the top.
   const resolve = (user: string, name: string): string => {

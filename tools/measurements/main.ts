@@ -39,7 +39,8 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   },
   oprf: {
     title: 'OPRF evaluations at a node',
-    legend: 'One client and three servers run in four processes. Times are processor time, except the column "wall".',
+    legend:
+      'One client and three servers run in four processes. Times are processor time, except the column "wall".',
     program: 'tools/measurements/oprf-costs.mjs --records 2000',
   },
   attacks: {
