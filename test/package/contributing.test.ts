@@ -49,8 +49,11 @@ describe('CONTRIBUTING.md', () => {
     [...filesIn('src', '.ts'), ...filesIn('docs', '.md'), 'README.md'].filter((file) => knows(textOf(file)));
 
   it('names every file that knows the rules of a field by name, for a new one', () => {
-    const known = whereverKnown((content) => content.includes('trimmed-mean'));
-    expect(known.length).toBeGreaterThan(8);
+    // Other pages only mention rules as examples.
+    const known = whereverKnown((content) => content.includes('trimmed-mean')).filter((file) =>
+      /^(src|docs.reference)/.test(file),
+    );
+    expect(known.length).toBeGreaterThan(6);
     const steps = recipe('A resolve rule');
     const named = (file: string): boolean =>
       steps.includes(`\`${file}\``) || steps.includes(`\`${dirname(file)}/\``);

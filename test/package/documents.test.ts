@@ -62,6 +62,23 @@ describe('the documentation', () => {
     );
   });
 
+  it('has at most 62,000 written words, and at most 700 in a guide', () => {
+    const others = ['CHANGELOG.md', 'SECURITY.md', 'circuits/README.md', 'findings/README.md'];
+    const forTests = ['test/mutation/README.md', 'test/vectors/README.md'];
+    const written = [...markdownFiles(), ...others, ...forTests].filter(
+      (file) => !/^docs.generated/.test(file) && existsSync(join(ROOT, file)),
+    );
+    const words = (file: string): number => textOf(file).match(/\S+/g)!.length;
+    expect(written.reduce((sum, file) => sum + words(file), 0)).toBeLessThanOrEqual(62_000);
+    expect(written.filter((file) => /^docs.guides/.test(file) && words(file) > 700)).toEqual([]);
+  });
+
+  it('names the command that writes each generated page', () => {
+    const generated = markdownFiles().filter((file) => /^docs.generated/.test(file));
+    expect(generated.length).toBeGreaterThan(2);
+    for (const file of generated) expect(textOf(file), file).toMatch(/^<!--.*(npm run|node) .*-->\n/);
+  });
+
   it('says of every block what language it is in', () => {
     for (const file of markdownFiles()) {
       const fences = textOf(file).match(/^```/gm)?.length ?? 0;

@@ -160,11 +160,11 @@ describe('the examples', () => {
     ).toEqual([]);
   });
 
-  it('are each named in the README', () => {
+  it('are each named in their README', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
-      (name) => !['exports', 'bank-branches', 'statements'].includes(name), // data, which programs and guides read
+      (name) => !['exports', 'bank-branches', 'statements', 'README.md'].includes(name), // data, which programs and guides read
     );
     expect(programs.length).toBeGreaterThanOrEqual(12);
-    for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
+    for (const program of programs) expect(textOf('examples/README.md')).toContain(`(${program}`);
   });
 });

@@ -7,7 +7,6 @@ import { Folder } from '../cli/folder.js';
 import { transpiled } from './consumer.js';
 import { type Block, blocksOf, markdownFiles, textOf } from './documents.js';
 
-const GUIDES = 'docs/guides';
 const run = promisify(execFile);
 let folder: Folder;
 beforeAll(() => {
@@ -47,30 +46,40 @@ async function execute(line: string): Promise<{ code: number | null; said: strin
   return { code, said: stdout + stderr };
 }
 
-describe('the guide to a first consortium', () => {
-  it('gives the files that it shows, when its commands are run in order', async () => {
-    let commands = 0;
-    let notice = '';
-    for (const { language, title, code } of blocksOf(textOf(`${GUIDES}/first-consortium.md`))) {
-      if (language !== 'sh') {
-        if (commands === 0) folder.write(title, code);
-        else expect(folder.text(title), title).toBe(code);
-        continue;
-      }
-      const lines = code.trimEnd().split('\n');
-      for (const [i, line] of lines.entries()) {
-        commands++;
+/** Unrolls a line of the form `for NAME in WORDS; do COMMAND; done`. */
+function unrolled(line: string): string[] {
+  const [, name, values, command] = /^for (\w+) in ([^;]+); do (.+); done$/.exec(line) ?? [];
+  return command ? values!.split(' ').map((value) => command.replaceAll(`$${name}`, value)) : [line];
+}
+
+/**
+ * Follows a page. A file that it shows before the first command is written, and one that it shows later is compared.
+ * @returns the output of each command
+ */
+async function follow(page: string): Promise<string[]> {
+  const outputs: string[] = [];
+  for (const { language, title, code } of blocksOf(textOf(page))) {
+    if (language === 'sh')
+      for (const line of code.trimEnd().split('\n').flatMap(unrolled)) {
         const { code: exit, said } = await execute(line);
-        if (line.includes(' sign ')) notice = said;
-        expect(exit, `${line}\n${said}`).toBe(title === 'fails' && i === lines.length - 1 ? 1 : 0);
+        expect(exit, `${line}\n${said}`).toBe(0);
+        outputs.push(said);
       }
-    }
-    expect(commands).toBeGreaterThan(15);
-    const quoted = textOf(`${GUIDES}/first-consortium.md`).match(/(?<=^> ).+/gm)!;
-    expect(quoted).toHaveLength(5);
-    expect(notice).toContain(quoted.join('\n  '));
-    expect(existsSync(folder.at('out/report.html'))).toBe(true);
-  });
+    else if (outputs.length === 0) folder.write(title, code);
+    else expect(folder.text(title), title).toBe(code);
+  }
+  return outputs;
+}
+
+it('the first tutorial gives the files that it shows, and its schema serves to create a consortium', async () => {
+  const [, verified] = await follow('docs/tutorials/first-reconciliation.md');
+  expect(verified).toMatch(/dry run/i);
+  expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
+  expect(existsSync(folder.at('out/report.html'))).toBe(true);
+
+  const outputs = await follow('docs/guides/create-a-consortium.md');
+  expect(outputs.filter((said) => said.includes('before you sign'))).toHaveLength(4);
+  expect(JSON.parse(folder.text('manifest.json'))).toMatchObject({ profile: 'private' });
 });
 
 describe('the programs of the guides', () => {
