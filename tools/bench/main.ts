@@ -5,7 +5,7 @@
 //   npm run bench -- operations [PART…] the replication engines: traffic, etcd (set ETCD to its program), heap
 //   npm run bench -- scale [PART…] [--records N] [--folder F]   large datasets: csv, parquet, epoch, simulate
 //
-// `npm run bench -- truth` prints the table of docs/explanation/accuracy.md.
+// `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'operations') await import('./operations/main.js');
 else if (process.argv[2] === 'truth') await import('./truth/main.js');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { gateOf, minuteOf } from '../../../tools/bench/truth/flights.js';
+import { gateOf, minuteOf, splitDays } from '../../../tools/bench/truth/flights.js';
 
 it('times and gates are read in the forms that sources have, and remarks are no claims', () => {
   const times = [
@@ -18,4 +18,13 @@ it('times and gates are read in the forms that sources have, and remarks are no 
     null,
     null,
   ]);
+});
+
+describe('the days of flights', () => {
+  it('are held out from 15 December 2011 on', () => {
+    expect(splitDays(['20120101', '20111212', '20111215', '20111201'])).toEqual({
+      tuning: ['20111201', '20111212'],
+      'held-out': ['20111215', '20120101'],
+    });
+  });
 });

@@ -1,9 +1,11 @@
-// Measures how often the reconciled result matches the gold standard, and prints the table of docs/explanation/accuracy.md.
+// Measures how often the reconciled result matches the gold standard, and prints the figures of docs/explanation/accuracy.md.
 //
-//   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
+//   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [--without-airlines] [DAY…]
 //
+// The tuning days and the held-out days are summed separately. Only the held-out days estimate the accuracy on new data.
 // --rules-only applies the rules to the input that an epoch of honest banks would produce, without running one.
 // --scored-only uses only the flights with a gold answer. The rules decide the same, but advice has less to learn from.
+// --without-airlines drops the claims of the airlines' sites, from which the gold standard comes.
 import { deepStrictEqual } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,11 +20,11 @@ import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
 import { nameOutcome } from '../../../src/report/model/outcome-details.js';
 import { requestOf } from '../../../test/data/outcome/reconcile-fixture.js';
-import { recordsOf, FLIGHTS as schema } from './flights.js';
+import { AIRLINES, recordsOf, FLIGHTS as schema, splitDays } from './flights.js';
 
 const { values: flags, positionals } = parseArgs({
   args: process.argv.slice(3),
-  options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' } },
+  options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' }, 'without-airlines': { type: 'boolean' } },
   allowPositionals: true,
 });
 const folder = `${process.env.CONCORDAT_TEST_DATA}/data/flights`;
@@ -69,7 +71,8 @@ type Cell = Record<'voted' | 'decided' | 'advised', boolean | undefined>;
 
 async function cellsOf(day: string): Promise<Cell[]> {
   const lines = linesOf(gunzipSync(readFileSync(join(folder, `${day}-claims.tsv.gz`))));
-  const sources = [...new Set(lines.map(([source]) => source))]
+  const sources = [...new Set(lines.map(([source]) => source!))]
+    .filter((source) => !(flags['without-airlines'] && AIRLINES.has(source)))
     .sort()
     .map((source) => recordsOf(lines.filter((line) => line[0] === source).map((line) => line.slice(1))));
   const gold = recordsOf(linesOf(readFileSync(join(folder, `${day}-truth.tsv`))));
@@ -100,6 +103,7 @@ async function cellsOf(day: string): Promise<Cell[]> {
 const COLUMNS: Readonly<Record<string, (cell: Cell) => boolean | undefined>> = {
   'plain voting': ({ voted }) => voted,
   'the rules': ({ decided }) => decided,
+  'voting on the decided cells': ({ voted, decided }) => (decided === undefined ? undefined : voted),
   'rules and advice': ({ decided, advised }) => decided ?? advised,
   'advice alone': ({ advised }) => advised,
   'voting on the advised cells': ({ voted, advised }) => (advised === undefined ? undefined : voted),
@@ -117,11 +121,13 @@ function print(name: string, cells: readonly Cell[]): void {
 }
 
 const found = readdirSync(folder).flatMap((name) => /^(\d+)-truth\.tsv$/.exec(name)?.[1] ?? []);
-console.log(`| day | gold cells | ${Object.keys(COLUMNS).join(' | ')} |\n|${'---|'.repeat(7)}`);
-const all: Cell[] = [];
-for (const day of positionals.length > 0 ? positionals : found.sort()) {
-  const cells = await cellsOf(day);
-  print(day, cells);
-  all.push(...cells);
+console.log(`| day | gold cells | ${Object.keys(COLUMNS).join(' | ')} |\n|${'---|'.repeat(Object.keys(COLUMNS).length + 2)}`);
+for (const [group, days] of Object.entries(splitDays(positionals.length > 0 ? positionals : found))) {
+  const all: Cell[] = [];
+  for (const day of days) {
+    const cells = await cellsOf(day);
+    print(day, cells);
+    all.push(...cells);
+  }
+  if (days.length > 0) print(`all ${group} days`, all);
 }
-print('all', all);
