@@ -16,7 +16,7 @@ interface CommandEntry {
  * Every command, in the order in which the help lists them. A command's file is imported only when the command is named, so
  * that `--help` and `--version` load none of the library.
  */
-const COMMANDS: Readonly<Record<string, CommandEntry>> = {
+export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   reconcile: {
     summary: 'Reconcile the banks’ copies of a table, one file each.',
     load: () => import('./commands/reconcile.js'),
@@ -100,7 +100,8 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
 };
 
-const EXIT_CODES = `
+/** The text with which every help ends. */
+export const EXIT_CODES = `
 Exit codes:
   0  success
   1  a guarantee was violated, the banks did not agree, something does not

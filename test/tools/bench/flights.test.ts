@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { gateOf, minuteOf, splitDays } from '../../../tools/bench/truth/flights.js';
 
 it('times and gates are read in the forms that sources have, and remarks are no claims', () => {

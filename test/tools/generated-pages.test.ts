@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { commandsPage, descendantsOf, fullProgram, pathOf } from '../../tools/docs/commands.js';
+import { generatedPage, PAGES } from '../../tools/docs/pages.js';
+
+it.each(Object.keys(PAGES))('docs/generated/%s.md is up to date', async (name) => {
+  const text = readFileSync(new URL(`../../docs/generated/${name}.md`, import.meta.url), 'utf8');
+  expect(text, 'run npm run docs:generate').toBe(await generatedPage(name));
+});
+
+describe('the command reference', () => {
+  it('has a section for every command, which describes each argument and option', async () => {
+    const sections = (await commandsPage()).replaceAll('\\|', '|').split(/^#+ /m);
+    for (const command of descendantsOf(await fullProgram())) {
+      const path = pathOf(command);
+      const section = sections.find((text) => text.startsWith(`${path}\n`));
+      for (const { flags } of command.options) expect(section, path).toContain(`| \`${flags}\` |`);
+      for (const each of [command.description(), ...[...command.registeredArguments, ...command.options].map(({ description }) => description)])
+        expect(each, path).not.toBe('');
+    }
+  });
+
+  it('has the exit codes, defaults, required options and notes, with markup escaped', async () => {
+    const page = await commandsPage();
+    for (const text of [
+      '2  bad usage or unreadable input',
+      '| `--banks <n>` | number of banks (default: 7) |',
+      '| the fields, key and rules of a record (required) |',
+      'Triggers:',
+      '`--max-breaks <N\\|P%>`',
+      '\\<id>.keystore.json',
+    ])
+      expect(page).toContain(text);
+  });
+});

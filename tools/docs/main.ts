@@ -1,0 +1,14 @@
+// `npm run docs:generate [-- NAME…]`: rewrites the pages of docs/generated, or only the named ones.
+import { writeFileSync } from 'node:fs';
+import { generatedPage, PAGES } from './pages.js';
+
+const named = process.argv.slice(2);
+const unknown = named.find((name) => !Object.hasOwn(PAGES, name));
+if (unknown !== undefined) {
+  console.error(`there is no page "${unknown}"; the pages are ${Object.keys(PAGES).join(', ')}`);
+  process.exit(2);
+}
+for (const name of named.length > 0 ? named : Object.keys(PAGES)) {
+  writeFileSync(`docs/generated/${name}.md`, await generatedPage(name));
+  console.log(`wrote docs/generated/${name}.md`);
+}
