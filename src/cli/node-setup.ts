@@ -91,17 +91,17 @@ bring their own transport, write "transport": "custom" and list "banks" by name.
 ${PASSWORD_HELP}`;
 
 const JOIN_HELP = `
-Prints the fingerprint of this bank's new keys. Tell it to every member by a
-channel on which they recognise you; each runs \`concordat node add-bank\` with it.
-The command ends when the members' nodes have admitted this bank. You can stop it
+Prints the fingerprint of this bank's new keys. Send it to every member over a
+channel that authenticates you. Each member passes it to \`node add-bank\`. This
+command ends when the members' nodes have admitted this bank. You can stop it
 and run it again.
 ${PASSWORD_HELP}`;
 
 const CHANGE_HELP = `
-Every bank that stays runs this command, beside its running node and with the same
-epoch. It exchanges three rounds of public files, hands the new manifest to the
-node, and ends when the node has switched to it. You can stop it and run it again,
-also with a later epoch. Nothing changes but the members.
+Every remaining bank runs this command with the same epoch, while its node is
+running. It exchanges three rounds of public files, hands the new manifest to
+the node, and ends when the node has switched to it. You can stop it and run it
+again, also with a later epoch. Only the list of members changes.
 ${PASSWORD_HELP}`;
 
 /** Adds `init`, `join`, `add-bank` and `remove-bank` to `concordat node`. */
@@ -128,7 +128,7 @@ export function defineSetupCommands(node: Command): void {
         )
         .option(
           '--kdf-cost <n>',
-          'scrypt takes 2^n steps, as in keygen',
+          'cost of the keystore’s key derivation: scrypt takes 2^n steps',
           wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
         ),
     );
@@ -139,7 +139,7 @@ export function defineSetupCommands(node: Command): void {
         .argument('<bank>', 'the name of that bank')
         .option(
           '--epoch <n>',
-          'the first epoch after the change, which must not have begun (not needed without a table)',
+          'the first epoch after the change, which must not have begun (omit it if the consortium reconciles no table)',
           wholeNumber(1, 10 ** 15 - 1),
         )
         .option('--config <file>', 'the node’s configuration', 'node.json')
@@ -163,7 +163,7 @@ export function defineSetupCommands(node: Command): void {
       '--fingerprint <hex>',
       'the fingerprint of its keys, received by another channel than the files',
     )
-    .option('--role <name...>', 'roles of the manifest that it gets')
+    .option('--role <name...>', 'roles from the manifest to give to that bank')
     .action((bank: string, flags: ChangeFlags & { role?: string[] }) =>
       changeMembers({ type: 'add', bank, roles: flags.role ?? [] }, flags),
     );

@@ -42,7 +42,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/decide.js'),
   },
   compare: {
-    summary: 'Measure the protocols side by side, with and without faults.',
+    summary: 'Compare reconciliation and replication protocols under faults.',
     load: () => import('./commands/compare.js'),
   },
   playground: {

@@ -15,7 +15,10 @@ describe('the command reference', () => {
       const path = pathOf(command);
       const section = sections.find((text) => text.startsWith(`${path}\n`));
       for (const { flags } of command.options) expect(section, path).toContain(`| \`${flags}\` |`);
-      for (const each of [command.description(), ...[...command.registeredArguments, ...command.options].map(({ description }) => description)])
+      for (const each of [
+        command.description(),
+        ...[...command.registeredArguments, ...command.options].map(({ description }) => description),
+      ])
         expect(each, path).not.toBe('');
     }
   });

@@ -1,11 +1,17 @@
 // Renders docs/generated/commands.md from the definitions of the commands, so that it says what `--help` says.
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { Command, Help } from 'commander';
-import { COMMANDS, EXIT_CODES } from '../../src/cli/program.js';
 
 const help = new Help();
 
+/** Imports the built command line. Its sources cannot be bundled, because they locate other files of the package. */
+const importProgram = (): Promise<typeof import('../../src/cli/program.js')> =>
+  import(pathToFileURL(resolve('dist/cli/program.js')).href);
+
 /** Returns the program with every command defined. The real program loads only the command that it runs. */
 export async function fullProgram(): Promise<Command> {
+  const { COMMANDS } = await importProgram();
   const program = new Command('concordat');
   for (const [name, { summary, load }] of Object.entries(COMMANDS))
     (await load()).define(program.command(name).description(summary));
@@ -23,6 +29,7 @@ export const pathOf = (command: Command): string =>
 /** Returns the Markdown of the page, without the comment that names the command. */
 export async function commandsPage(): Promise<string> {
   const program = await fullProgram();
+  const { EXIT_CODES } = await importProgram();
   const blocks = [
     '# Commands',
     'Run a command as `npx concordat COMMAND`. This page has the same text as `--help`. ' +
@@ -40,7 +47,10 @@ function section(command: Command): string[] {
     ...command.registeredArguments.map((each) => [code(each.name()), prose(help.argumentDescription(each))]),
     ...command.options
       .filter(({ hidden }) => !hidden)
-      .map((each) => [code(each.flags), prose(help.optionDescription(each)) + (each.mandatory ? ' (required)' : '')]),
+      .map((each) => [
+        code(each.flags),
+        prose(help.optionDescription(each)) + (each.mandatory ? ' (required)' : ''),
+      ]),
   ];
   return [
     `${command.parent?.parent ? '###' : '##'} ${pathOf(command)}`,
@@ -63,13 +73,17 @@ function notesOf(command: Command): string {
 const commandTable = ({ commands }: Command): string =>
   table(
     ['Command', 'Purpose'],
-    commands.map((each) => [`[${code(pathOf(each))}](#${pathOf(each).replaceAll(' ', '-')})`, prose(each.description())]),
+    commands.map((each) => [
+      `[${code(pathOf(each))}](#${pathOf(each).replaceAll(' ', '-')})`,
+      prose(each.description()),
+    ]),
   );
 
 /** Returns a table, or an empty text if there are no rows. */
 function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return '';
-  const line = (cells: readonly string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
   return [heads, heads.map(() => '---'), ...rows].map(line).join('\n');
 }
 

@@ -41,7 +41,7 @@ export function define(command: Command): void {
     .option('--patience <seconds>', 'fail if an epoch takes longer (default: 2,000 Δ)', wholeNumber(1))
     .option('--seed <n>', 'seed of the attacker’s random choices', wholeNumber(0), 1)
     .option('--accomplices <bank...>', 'other banks that attack, with the same seed')
-    .option('--trigger <json>', 'when to attack, see below (default: always)')
+    .option('--trigger <json>', 'when to attack, as one of the triggers below (default: always)')
     .option('--report <file>', 'where to write the report', 'attack.json')
     .option('--json', 'also print the report as JSON')
     .addHelpText('after', HELP)

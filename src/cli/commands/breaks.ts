@@ -51,16 +51,22 @@ interface BreaksFlags
   readonly within: number;
 }
 type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
+/** The name of a subcommand and, if it takes an argument, that argument with its description. */
+type Usage = readonly [name: string, argument?: string, meaning?: string];
+
+const BREAK_IDS = ['<id...>', 'ids of breaks, from `concordat breaks list`'] as const;
 
 const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'];
 
 /** `concordat breaks`: works on the break ledger, which follows the breaks of all epochs in a node's results. The node may keep running. */
 export function define(command: Command): void {
-  const plain = (usage: string, action: Action, description: string): Command => {
+  const plain = (usage: Usage, action: Action, description: string): Command => {
+    const [name, argument, meaning] = usage;
     const subcommand = command
-      .command(usage)
+      .command(name)
       .description(description)
       .option('--json', 'print the result as JSON');
+    if (argument) subcommand.argument(argument, meaning);
     return subcommand.action(() => {
       const flags = subcommand.opts<BreaksFlags>();
       return withJsonFailure(flags, () => action(flags, subcommand.args));
@@ -91,29 +97,45 @@ export function define(command: Command): void {
         10,
       );
 
-  filtered('list', list, 'List the breaks that are not cleared.');
-  onLedger('show <id>', show, 'Show a break with its values, promises and history.');
-  asPerson('assign <id...>', assign, 'Assign breaks to a person.').requiredOption(
+  filtered(['list'], list, 'List the breaks that are not cleared.');
+  onLedger(
+    ['show', '<id>', 'the id of a break, from `concordat breaks list`'],
+    show,
+    'Show a break with its values, promises and history.',
+  );
+  asPerson(['assign', ...BREAK_IDS], assign, 'Assign breaks to a person.').requiredOption(
     '--to <name>',
     'a person named in the bank’s policy',
   );
-  asPerson('comment <id...>', comment, 'Add a comment.');
-  asPerson('resolve <id...>', resolve, 'Propose a resolution, or approve another person’s.')
+  asPerson(['comment', ...BREAK_IDS], comment, 'Add a comment.');
+  asPerson(['resolve', ...BREAK_IDS], resolve, 'Propose a resolution, or approve another person’s.')
     .option('--reason <code>', 'propose a resolution, with a reason code of the schema')
     .option('--approve', 'approve the proposed resolution, as the second person');
-  asPerson('reopen <id...>', reopen, 'Reject a proposal, or undo a resolution.');
-  filtered('export <file>', exportFile, 'Write the ledger as .csv, .xlsx or .json.');
-  asBank('promise <id...>', promise, 'Sign that the bank was wrong and will fix its records.').requiredOption(
+  asPerson(['reopen', ...BREAK_IDS], reopen, 'Reject a proposal, or undo a resolution.');
+  filtered(
+    ['export', '<file>', 'the file to write; its extension selects the format'],
+    exportFile,
+    'Write the ledger as .csv, .xlsx or .json.',
+  );
+  asBank(['promise', ...BREAK_IDS], promise, 'Sign a promise to correct this bank’s records.').requiredOption(
     '--by <epoch>',
     'the epoch by which they will be fixed',
     wholeNumber(1),
   );
-  proposing('override <field=value...>', override, 'Propose the values of an unresolved key.')
+  proposing(
+    ['override', '<field=value...>', 'the key fields and the proposed values'],
+    override,
+    'Propose the values of an unresolved key.',
+  )
     .requiredOption('--reason <code>', 'a reason code of the schema')
     .option('--verbatim', 'accept text that the schema would normalise')
     .option('--absent', 'decide that the key does not exist');
-  proposing('reverse <number...>', reverse, 'Propose to end overrides.');
-  asBank('cosign <file>', cosign, 'Add the bank’s signature to proposed overrides.')
+  proposing(['reverse', '<number...>', 'the numbers of the overrides'], reverse, 'Propose to end overrides.');
+  asBank(
+    ['cosign', '<file>', 'the override set that another bank proposed'],
+    cosign,
+    'Add the bank’s signature to proposed overrides.',
+  )
     .option('--reverses <numbers>', 'agree to end these overrides, such as 1,4')
     .option(
       '--within <epochs>',
@@ -121,10 +143,22 @@ export function define(command: Command): void {
       wholeNumber(1, 1000),
       10,
     );
-  onLedger('adopt <file...>', adopt, 'Import promises, or fully signed overrides.');
-  onLedger('verify', verify, 'Verify all seals and signed statements offline.');
-  plain('person <file>', person, 'Generate a person’s key, and print its public key.');
-  asBank('policy <file>', policy, 'Sign the list of who may propose and approve.');
+  onLedger(
+    ['adopt', '<file...>', 'files received from other banks'],
+    adopt,
+    'Import promises, or fully signed overrides.',
+  );
+  onLedger(['verify'], verify, 'Verify all seals and signed statements offline.');
+  plain(
+    ['person', '<file>', 'where to write the private key'],
+    person,
+    'Generate a person’s key, and print its public key.',
+  );
+  asBank(
+    ['policy', '<file>', 'a JSON list of people, with their public keys and permissions'],
+    policy,
+    'Sign the list of who may propose and approve.',
+  );
 }
 
 /** Opens the ledger. `asBank` unlocks the keystore and lends a function that signs with the bank's identity key. */

@@ -67,7 +67,7 @@ export function define(command: Command): void {
       run(folder, flags, (options) => verifyCeremony(options, banksOf(files))),
     );
 
-  subcommand('finish', 'Verify, then close the open phase; the second also writes the keys.')
+  subcommand('finish', 'Verify, then close the current phase. Closing the second phase writes the keys.')
     .requiredOption('--beacon <hex>', 'the public random value that --beacon-source described')
     .action((folder: string, flags: JsonFlag & { beacon: string }) =>
       run(folder, flags, (options) => finishPhase(options, flags.beacon.toLowerCase())),

@@ -26,8 +26,8 @@ export function define(command: Command): void {
     .option('--banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>
       names(text).map(wholeNumber(4, 100)),
     )
-    .option('--batch <n>', 'operations in one batch', wholeNumber(1, 100), 100)
-    .option('--operations <n>', 'operations in total', wholeNumber(1, 100_000), 1000)
+    .option('--batch <n>', 'replicated log: operations in one batch', wholeNumber(1, 100), 100)
+    .option('--operations <n>', 'replicated log: operations in total', wholeNumber(1, 100_000), 1000)
     .option('--records <n>', 'records of each bank; 0 skips reconciliation', wholeNumber(0, 1_000_000), 1000)
     .option('--faults-up-to <n>', 'largest consortium that is also run with faults', wholeNumber(0, 100), 7)
     .option('--report <file.html>', 'write an HTML report with plots')

@@ -77,9 +77,11 @@ export function define(command: Command): void {
     .option('--banks <n>', 'number of banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
     .option('--faults <f>', 'Byzantine banks to tolerate (default: the most with n ≥ 3f + 1)', wholeNumber(0))
     .addOption(
-      choice('--rule <name>', 'the rule for how many votes decide', ['byzantine', 'quorum', 'raft']).default(
+      choice('--rule <name>', 'the rule that sets how many votes are needed', [
         'byzantine',
-      ),
+        'quorum',
+        'raft',
+      ]).default('byzantine'),
     )
     .option('--percent <p>', 'the percentage for --rule quorum (default: 67)', wholeNumber(51, 100))
     .option(
@@ -99,7 +101,7 @@ export function define(command: Command): void {
       `make a bank Byzantine, ignoring its --votes: ${DECISION_ADVERSARIES.join(', ')}; may be repeated`,
       assignments,
     )
-    .addOption(choice('--network <name>', 'network model, by default the first of these', NETWORK_PRESETS))
+    .addOption(choice('--network <name>', 'network model (default: synchronous)', NETWORK_PRESETS))
     .option('--id <name>', 'the id of the decision', 'decision-1')
     .option('--seed <n>', 'seed of the keys, the network and the adversaries', wholeNumber(0), 1)
     .option('--out <directory>', 'write decision.json and manifest.json into this directory')

@@ -55,7 +55,10 @@ all signatures, it writes the manifest. \`concordat keygen --help\` has the step
 
 /** The options that shape a new proposal. */
 const proposalOptions = (): Option[] => [
-  new Option('--schema <schema.json>', 'the fields and the key of a record (without a table: --name)'),
+  new Option(
+    '--schema <schema.json>',
+    'the fields, key and rules of a record; for a consortium that reconciles no table, give --name instead',
+  ),
   ...Object.values(SETTINGS).map(({ option }) => option()),
   succeedsOption(),
   newKeyOption(),

@@ -27,7 +27,7 @@ export function define(command: Command): void {
       .addOption(
         new Option(
           '--log <state>',
-          'start without a write-ahead log: new if the bank has never signed, lost if it has',
+          'start without a write-ahead log: new if the bank has never signed anything, otherwise lost',
         ).choices(['new', 'lost']),
       );
   configured(command.command('run', { isDefault: true }))

@@ -29,8 +29,8 @@ const REVEALED_OTHER =
   'the share was already revealed for another proposal and must not be reused; move the bank’s old files away, and write a new public-key file with `concordat keygen --keystore`';
 
 const HELP = `
-A share is revealed for one proposal only. Anyone who got it revealed for a
-second proposal would know the seed before the others, and could choose it. The
+A share is revealed for one proposal only. If shares were used again, the author
+of a second proposal would already know them, and could choose the seed. The
 file that is written next to the keystore records the reveal; do not delete it.`;
 
 /** `concordat reveal`: checks a proposal, and reveals this bank's share of the genesis seed for it. */

@@ -84,7 +84,7 @@ export function define(command: Command): void {
   step('sign', sign, 'Sign the next manifest.');
   step('install', install, 'Hand the signed manifest to this bank’s node.').requiredOption(
     '--epoch <n>',
-    'its first epoch, which must be the same at all banks and not have started',
+    'the manifest’s first epoch, which must be the same at all banks and not have started',
     wholeNumber(1, 10 ** 15 - 1),
   );
   inNodeFolder('erase', 'Erase old OPRF key shares afterwards, if the bank uses a signer.')

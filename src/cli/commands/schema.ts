@@ -24,7 +24,7 @@ export function define(command: Command): void {
     .option('--rows <n>', 'rows to read from each file', wholeNumber(1, 1_000_000), 10_000)
     .action(infer);
   add('ready', 'Write a ready-made schema for camt.053 and MT940 bank statements.')
-    .addArgument(new Argument('<name>', 'the schema to write').choices(STATEMENT_SCHEMAS))
+    .addArgument(new Argument('<name>', 'the name of the ready-made schema').choices(STATEMENT_SCHEMAS))
     .action((name: string, flags: SchemaFlags) =>
       output(statementSchema(name), flags, [`Written to ${flags.out}.`]),
     );

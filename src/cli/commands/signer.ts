@@ -44,7 +44,10 @@ export function define(command: Command): void {
     .description('Serve one node on a Unix socket, with keys from a keystore or a token.')
     .requiredOption('--manifest <file>', 'the consortium’s manifest')
     .requiredOption('--bank <name>', 'this bank’s name in the manifest')
-    .requiredOption('--directory <folder>', 'where the signer keeps its record and write-ahead logs')
+    .requiredOption(
+      '--directory <folder>',
+      'where the signer keeps its record of what it signed, and its write-ahead logs',
+    )
     .requiredOption('--socket <file>', 'where to listen, in a folder of mode 0750 or 0700')
     .option(
       '--anchor <folder>',
@@ -68,7 +71,7 @@ export function define(command: Command): void {
     )
     .option('--shares <folder>', 'folder of the OPRF key shares (default: shares, next to the keys)')
     .option('--first-share', 'the bank has never had a share of this OPRF key before')
-    .option('--no-first-share', 'it has had one, so missing counts are treated as lost')
+    .option('--no-first-share', 'the bank has had such a share, so missing OPRF counts are treated as lost')
     .option('--services <module>', 'a module whose default export lists the services (default: epochs only)')
     .option('--json', 'print the socket as JSON once it listens');
   addKeyOptions(run).action(runSigner);

@@ -65,7 +65,7 @@ export function define(command: Command): void {
     .option('--list-adversaries', 'list all strategies and exit')
     .option(
       '--actual-faults <A>',
-      'number of Byzantine banks (default: F with an adversary, otherwise 0)',
+      'number of Byzantine banks (default: as --faults if there is an adversary, otherwise 0)',
       wholeNumber(0),
     )
     .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)

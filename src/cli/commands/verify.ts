@@ -94,7 +94,7 @@ export function define(command: Command): void {
     .option('--receipt', 'the file is a receipt; a valid one may say that its key is absent')
     .option(
       '--partitions',
-      'the file is a seal over the seals of all partitions; give the manifest of any one',
+      'the file is a seal over the seals of all partitions; give the manifest of any partition',
     )
     .option('--decision', 'the file is a decision; a valid one may be a rejection')
     .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')

@@ -52,7 +52,7 @@ const MAX_PAIRS = 1 << 24;
  *
  * No guarantee of the protocol covers the advice: a Byzantine bank that is right elsewhere can get its value
  * advised. The result depends on floating point and on what this bank knows, so it may differ between banks
- * and must not be used in a reconcile function.
+ * and must not be used in a reconcile function. See docs/explanation/accuracy.md for how often it is right.
  *
  * @param faults the fault tolerance f
  * @internal

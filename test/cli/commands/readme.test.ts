@@ -6,7 +6,7 @@ import { writeSnapshots } from '../../../examples/bank-branches/snapshots.mjs';
 import { concordat, ROOT } from '../built.js';
 
 const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-const guide = readFileSync(join(ROOT, 'docs/old/command-line.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/generated/commands.md'), 'utf8');
 
 let cwd: string;
 beforeAll(() => {

@@ -24,7 +24,11 @@ import { AIRLINES, recordsOf, FLIGHTS as schema, splitDays } from './flights.js'
 
 const { values: flags, positionals } = parseArgs({
   args: process.argv.slice(3),
-  options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' }, 'without-airlines': { type: 'boolean' } },
+  options: {
+    'rules-only': { type: 'boolean' },
+    'scored-only': { type: 'boolean' },
+    'without-airlines': { type: 'boolean' },
+  },
   allowPositionals: true,
 });
 const folder = `${process.env.CONCORDAT_TEST_DATA}/data/flights`;
@@ -121,7 +125,9 @@ function print(name: string, cells: readonly Cell[]): void {
 }
 
 const found = readdirSync(folder).flatMap((name) => /^(\d+)-truth\.tsv$/.exec(name)?.[1] ?? []);
-console.log(`| day | gold cells | ${Object.keys(COLUMNS).join(' | ')} |\n|${'---|'.repeat(Object.keys(COLUMNS).length + 2)}`);
+console.log(
+  `| day | gold cells | ${Object.keys(COLUMNS).join(' | ')} |\n|${'---|'.repeat(Object.keys(COLUMNS).length + 2)}`,
+);
 for (const [group, days] of Object.entries(splitDays(positionals.length > 0 ? positionals : found))) {
   const all: Cell[] = [];
   for (const day of days) {
