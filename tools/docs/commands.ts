@@ -95,7 +95,10 @@ const textBlock = (text: string): string =>
 
 /** Converts help text to Markdown: options become code, and markup characters outside code are escaped. */
 const prose = (text: string): string =>
-  text.replace(/`[^`]*`|(--[a-z][a-z0-9-]*)|([<*_[\\])/g, (match, option, special) => {
-    if (option) return code(option);
-    return special ? `\\${special}` : match;
-  });
+  text.replace(
+    /`[^`]*`|(--profile (?:shared|private)|--[a-z][a-z0-9-]*)|([<*_[\\])/g,
+    (match, option, special) => {
+      if (option) return code(option);
+      return special ? `\\${special}` : match;
+    },
+  );
