@@ -1,10 +1,14 @@
 import { checksPage } from '../../test/checks/page.js';
 import { commandsPage } from './commands.js';
+import { mutationsPage } from './mutations.js';
+import { packagesPage } from './packages.js';
 
 /** The function that renders each page of docs/generated, by the page's file name without `.md`. */
 export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   checks: checksPage,
   commands: commandsPage,
+  mutations: mutationsPage,
+  packages: packagesPage,
 };
 
 /** Returns the whole text of one of {@link PAGES}. */
