@@ -18,6 +18,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/readme.test.ts',
   'test/cli/commands/reconcile.test.ts',
   'test/cli/commands/simulate.test.ts',
+  'test/cli/commands/sweep.test.ts',
+  'test/sim/sweep/sweep.test.ts',
   'test/cli/run-in-thread.test.ts',
   'test/cli/commands/reconcile-for.test.ts',
   'test/cli/commands/wrong-uses.test.ts',

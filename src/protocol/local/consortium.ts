@@ -88,6 +88,8 @@ export interface ConsortiumOptions {
   readonly proofs?: ProofTerms | undefined;
   /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
+  /** Keeps the derived keys by the bank's name, for further consortia whose `random` has the same seed. */
+  readonly keyCache?: Map<string, BankKeys> | undefined;
   /**
    * Selects the `private` profile with these limits. The banks generate an OPRF key, and `statistics`
    * defaults to `none`.
@@ -108,7 +110,12 @@ export interface ConsortiumOptions {
  */
 export function createConsortium(options: ConsortiumOptions): Consortium {
   const { ids, faults, schema = NO_TABLE, suite, random, oprf, before, newKey } = options;
-  const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
+  const keysOf = (id: string): BankKeys => {
+    const own = options.keyCache?.get(id) ?? drawKeys(suite.bls, random.fork(`mnemonic/${id}`));
+    options.keyCache?.set(id, own);
+    return own;
+  };
+  const keys = options.keys ?? ids.map(keysOf);
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
   const oprfKey =
     oprf &&

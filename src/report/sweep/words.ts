@@ -92,7 +92,7 @@ function breakEvenInWords({ axis, wins, loses }: BreakEven, varying: readonly Sw
     varying.filter((other) => other !== axis),
   );
   const range = `between ${settingValue(low, axis)} and ${settingsInWords(high, [axis])}`;
-  return `${range}${others && ` (${others})`}; less ${winsAbove ? 'above' : 'below'}`;
+  return `${range}${others && ` (${others})`}, and sends less ${winsAbove ? 'above' : 'below'} that`;
 }
 
 /** Describes a run that reached no agreement or violated a guarantee. */

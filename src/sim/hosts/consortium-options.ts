@@ -111,6 +111,8 @@ export interface SimulatedConsortiumOptions extends ResultRules {
   readonly checkPrivacy?: boolean;
   /** The keys of each bank. By default they are derived from the seed. */
   readonly keys?: readonly BankKeys[];
+  /** Keeps the derived keys by the bank's name, for further runs with the same seed. */
+  readonly keyCache?: Map<string, BankKeys> | undefined;
   /** The manifest and the banks' secrets. By default they are derived from the seed. */
   readonly consortium?: Consortium;
   /** The chain state at the first epoch. The default is the consortium's genesis. */

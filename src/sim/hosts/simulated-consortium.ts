@@ -98,6 +98,7 @@ export class SimulatedConsortium {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
+        keyCache: options.keyCache,
         oprf: options.oprf,
         proofs: options.proofs && dryRunProofTerms(options.proofs, schema, network.deltaMs),
       });

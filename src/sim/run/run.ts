@@ -4,7 +4,7 @@
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectTolerance } from '../../protocol/config/quorum.js';
-import { freshBytes, freshKeys } from '../../protocol/local/consortium.js';
+import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { PROGRESS_EVERY } from '../../protocol/local/local-run.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
@@ -97,6 +97,8 @@ export interface RunOptions extends DryRunSetup {
   /** True if a bank without an adversary is known to be honest. That holds for generated data, but not for a user's files. */
   readonly honestKnown: boolean;
   readonly outages?: readonly Outage[];
+  /** Keeps the derived keys by the bank's name, for further runs with the same seed. */
+  readonly keyCache?: Map<string, BankKeys>;
   /** False skips naive broadcast, the lower bound and the accuracy. */
   readonly baseline?: boolean;
   readonly compress?: boolean | undefined;
@@ -149,6 +151,7 @@ export class ConsortiumRun {
       seed: this.#seed,
       // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
       ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
+      keyCache: options.keyCache,
       ...(outages && { outages }),
       parameters: options.manifestParameters,
       ...options.rules,

@@ -1,3 +1,4 @@
+import type { BankKeys } from '../../protocol/local/consortium.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
 import { BaselineCounter } from '../baseline/baseline-counter.js';
 import { TruthCache } from '../datasets/generate.js';
@@ -6,10 +7,11 @@ import { planGeneratedRun } from '../run/generated-run.js';
 import { runConsortium } from '../run/run.js';
 
 /**
- * Measures points of a sweep, and keeps what the next point can use again: the generated table and its compressed
- * size. Neither changes a figure, so a row does not depend on the points that were measured before it.
+ * Measures points of a sweep, and keeps what the next point can use again: the banks' keys, the generated table and
+ * its compressed size. None of them changes a figure, so a row does not depend on the points that were measured before it.
  */
 export class PointRunner {
+  readonly #keys = new Map<string, BankKeys>();
   readonly #truths = new TruthCache();
   readonly #baselines = new BaselineCounter();
 
@@ -20,7 +22,7 @@ export class PointRunner {
     const { adversary, ...settings } = point;
     const adversaries = adversary === 'none' ? [] : [adversary];
     const plan = await planGeneratedRun({ ...settings, adversaries, seed: this.seed }, this.#truths);
-    const { report, last } = runConsortium({ ...plan, baseline: false });
+    const { report, last } = runConsortium({ ...plan, baseline: false, keyCache: this.#keys });
     const honest = [...last.datasets.keys()].filter((bank) => !plan.adversaries.has(bank));
     const lowerBoundBytes = lowerBounds(last, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0);
     // As in `simulate`, a bank that sent nothing in the protocol is silent in the baselines too.

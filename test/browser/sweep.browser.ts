@@ -1,0 +1,52 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import axe from 'axe-core';
+import { type Browser, chromium } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sweepPage } from '../../src/report/sweep/page.js';
+import { sampleSweep } from '../report/sample-sweep.js';
+
+const VIOLATIONS = `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`;
+/** Counts the points of the first line of each plot, which is the protocol's. */
+const POINTS = `[...document.querySelectorAll('canvas')].map((canvas) => Chart.getChart(canvas).data.datasets[0].data.length)`;
+
+describe('the page of a sweep', () => {
+  let directory: string;
+  let browser: Browser;
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'concordat-sweep-'));
+    writeFileSync(join(directory, 'sweep.html'), sweepPage(sampleSweep(), 'npx concordat sweep'));
+    browser = await chromium.launch({
+      executablePath: process.env.CHROMIUM!,
+      // Chromium refuses to run as root with its sandbox, as in a container.
+      chromiumSandbox: process.getuid?.() !== 0,
+      args: ['--disable-gpu'],
+    });
+  });
+  afterAll(async () => {
+    await browser?.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  it.each([
+    [1280, 'light'],
+    [320, 'dark'],
+  ] as const)('draws its plots offline, passes axe and fits %i pixels, %s', async (width, colorScheme) => {
+    const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme });
+    const url = pathToFileURL(join(directory, 'sweep.html')).href;
+    const events: string[] = [];
+    page.on('console', (message) => events.push(message.text()));
+    page.on('pageerror', (error) => events.push(error.message));
+    page.on('request', (request) => events.push(request.url()));
+    await page.goto(url);
+    expect(await page.evaluate(POINTS)).toEqual([3, 3, 2, 2, 2]);
+    expect(events).toEqual([url]);
+    await page.evaluate(`for (const details of document.querySelectorAll('details')) details.open = true`);
+    expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
+    await page.evaluate(axe.source);
+    expect(await page.evaluate(VIOLATIONS)).toEqual([]);
+    await page.close();
+  });
+});

@@ -1,0 +1,54 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sweep } from '../../../src/sim/index.js';
+import { build, concordat, refusal, spawned } from '../built.js';
+import { Folder } from '../folder.js';
+
+let folder: Folder;
+beforeAll(() => {
+  build();
+  folder = new Folder();
+});
+afterAll(() => folder.remove());
+
+const GRID = ['--banks', '4', '--records', '100,10', '--divergence', '0,0.1'];
+
+describe('concordat sweep', () => {
+  it('gives in two threads what the library gives in one, and writes its files', async () => {
+    const files = ['--csv', 'rows.csv', '--report', 'page.html'];
+    const { code, stdout, stderr } = spawned(
+      folder.path,
+      'sweep',
+      ...GRID,
+      ...files,
+      '--threads',
+      '2',
+      '--json',
+    );
+    expect([code, stderr]).toEqual([0, '']);
+    const expected = await sweep({ banks: [4], records: [10, 100], divergence: [0, 0.1] });
+    expect(JSON.parse(stdout)).toEqual(expected);
+    const [head, first] = folder.text('rows.csv').split('\n');
+    expect(head).toMatch(
+      /^banks,records,divergence,agreement,bytes,messages,naiveBytes,naiveCompressedBytes,lowerBoundBytes,/,
+    );
+    expect(first).toMatch(`4,10,0,true,${expected.rows[0]!.bytes},`);
+    expect(folder.text('page.html')).toContain('--banks 4 --records 100,10 --divergence 0,0.1');
+  });
+
+  it.each([
+    [['--banks', '4,,7'], 'A value of the list is empty'],
+    [['--banks', '4,seven'], 'The value "seven" must be a whole number from 2 to 256'],
+    [['--records', '10,000'], 'The value "000" must be a whole number'],
+    [['--divergence', '0,5%'], 'The value "5%" must be a number from 0 to 1'],
+    [['--banks', '4', '--banks', '4'], '--banks lists 4 twice'],
+    [['--profile', 'open'], 'The value "open" must be one of'],
+    [['--adversary', 'nobody'], 'no adversary is called "nobody"'],
+    [['--banks', '100', '--records', '1000000'], '--force is needed'],
+    [['--report', 'old.csv'], 'name the same file'],
+    [['--report', 'missing/page.html'], 'its directory does not exist'],
+  ])('refuses %j, and leaves an old file as it was', async (args, message) => {
+    folder.write('old.csv', 'old');
+    expect(refusal(await concordat(folder.path, 'sweep', '--csv', 'old.csv', ...args), 2)).toContain(message);
+    expect(folder.text('old.csv')).toBe('old');
+  });
+});

@@ -1,0 +1,58 @@
+import { describe, expect, it } from 'vitest';
+import { sweepResult } from '../../src/report/model/sweep.js';
+import { sweepLines } from '../../src/report/sweep/lines.js';
+import { sweepPage } from '../../src/report/sweep/page.js';
+import { baselineFindings, sweepCsv } from '../../src/report/sweep/words.js';
+import { paintFor } from '../../src/report/terminal/paint.js';
+import { sampleRow, sampleSweep } from './sample-sweep.js';
+
+const plain = paintFor(process.stdout, { NO_COLOR: '1' });
+
+describe('the break-even points of a sweep', () => {
+  it('lie between neighbouring measured points that differ in one setting', () => {
+    const found = sampleSweep().breakEvens.filter(({ baseline }) => baseline === 'naiveBytes');
+    expect(found).toMatchObject([
+      { axis: 'records', loses: { banks: 4, records: 10 }, wins: { banks: 4, records: 100 } },
+      { axis: 'records', loses: { banks: 7, records: 10 }, wins: { banks: 7, records: 100 } },
+    ]);
+  });
+
+  it('are all named if the curves cross twice, and a tie is no win', () => {
+    const rows = [5, 10, 5].map((bytes, i) => sampleRow(4, 10, { disputed: i / 10, bytes, naiveBytes: 10 }));
+    expect(baselineFindings(sweepResult(1, rows))[0]!.breakEvens).toEqual([
+      'between 0% and 10% disputed keys, and sends less below that',
+      'between 10% and 20% disputed keys, and sends less above that',
+    ]);
+  });
+
+  it('are not extrapolated beyond the grid', () => {
+    const result = sweepResult(1, [sampleRow(4, 100), sampleRow(4, 1000)]);
+    expect(result.breakEvens).toEqual([]);
+    for (const { summary } of baselineFindings(result)) expect(summary).toContain('no break-even point');
+  });
+
+  it('rest neither on runs without agreement nor on baselines that were not measured', () => {
+    const unmeasured = { naiveCompressedBytes: null, hubBytes: null };
+    const rows = [sampleRow(4, 10, unmeasured), sampleRow(4, 100, { ...unmeasured, agreement: false })];
+    const result = sweepResult(1, rows);
+    expect(result.breakEvens).toEqual([]);
+    expect(baselineFindings(result)).toHaveLength(1);
+  });
+});
+
+describe('the output of a sweep', () => {
+  it('names a run that failed in the summary, the page and the CSV file', () => {
+    const result = sweepResult(1, [sampleRow(4, 10), sampleRow(4, 100, { violations: ['result: <wrong>'] })]);
+    expect(sweepLines(result, plain).join(' ')).toMatch(/These runs failed.*100 records.*<wrong>/);
+    expect(sweepPage(result, '')).toMatch(/1 run failed.*&lt;wrong&gt;/);
+    expect(sweepCsv(result)).toMatch(/,none,0\n.*,none,1\n$/);
+  });
+
+  it('fits 80 columns when every setting varies', () => {
+    const changes = { profile: 'private', adversary: 'silent', oprfBytes: 1e9, divergence: 0.001 } as const;
+    const rows = [sampleRow(4, 10), sampleRow(100, 1_000_000, { ...changes, disputed: 0.125 })];
+    const lines = sweepLines(sweepResult(1, rows), plain);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+    expect(lines.join(' ')).toContain('OPRF');
+  });
+});
