@@ -21,8 +21,8 @@ const LINES = [
 ];
 
 /** The picture is narrow and its text large, so that it stays legible on a phone. */
-const SIZE = { width: 560, height: 470 };
-const PLOT = { left: 76, right: 396, top: 96, bottom: 406 };
+const SIZE = { width: 584, height: 470 };
+const PLOT = { left: 88, right: 408, top: 96, bottom: 406 };
 /** The height of a line's label, which has its name and its last value. */
 const LABEL_HEIGHT = 42;
 
@@ -108,9 +108,11 @@ async function writeScreenshot() {
   const chromiumSandbox = process.getuid?.() !== 0;
   const browser = await chromium.launch({ executablePath, chromiumSandbox, args: ['--disable-lcd-text'] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1000, height: 640 }, colorScheme: 'light' });
+    const page = await browser.newPage({ viewport: { width: 1000, height: 1000 }, colorScheme: 'light' });
     await page.goto(pathToFileURL('out/report.html').href);
-    const png = await page.screenshot();
+    // The picture ends below the first section, so that it cuts no table in half.
+    const { y, height } = await page.locator('section').first().boundingBox();
+    const png = await page.screenshot({ clip: { x: 0, y: 0, width: 1000, height: y + height + 12 } });
     if (png.length > MAX_SCREENSHOT_BYTES)
       throw new Error(`the screenshot is too large: ${byteSize(png.length)}`);
     writeFileSync('docs/images/report.png', png);

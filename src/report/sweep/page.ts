@@ -71,7 +71,7 @@ export function sweepPage(result: SweepResult, command: string): string {
   const failed = rows.filter((row) => !isSound(row));
   const verdict =
     failed.length === 0
-      ? html`<p class="verdict good">✔ the honest banks agreed in every run</p>`
+      ? html`<p class="verdict good">✔ Agreed in every run</p>`
       : html`<p class="verdict bad">✘ ${counted(failed.length, 'run')} failed</p>${bulletList(failed.map(failureInWords))}`;
   const findings = baselineFindings(result).map(
     ({ summary, breakEvens }) =>

@@ -25,6 +25,9 @@ export const BASELINE_NAMES: Readonly<Record<Baseline, string>> = {
 export const OPRF_NOTE =
   'Under the private profile, banks also exchange OPRF evaluations: for every record before the first epoch, and later only for changes. These bytes are listed apart, and the comparisons leave them out.';
 
+/** The order in which a sentence names all settings. */
+const READING_ORDER = ['banks', 'records', 'divergence', 'disputed', 'profile', 'adversary'] as const;
+
 /** Formats a share as a percentage with as many digits as it needs: `0.5%`. */
 const percentage = (share: number): string => `${Number((share * 100).toPrecision(12))}%`;
 
@@ -54,7 +57,7 @@ export const varyingAxes = (rows: readonly SweepRow[]): SweepAxis[] =>
 /** Describes the size of a sweep, and the settings that all its runs share. */
 export function gridInWords({ rows, seed }: SweepResult): string {
   const varying = varyingAxes(rows);
-  const fixed = SWEEP_AXES.filter((axis) => !varying.includes(axis));
+  const fixed = READING_ORDER.filter((axis) => !varying.includes(axis));
   const settings = [settingsInWords(rows[0]!, fixed), `seed ${seed}`].filter(Boolean).join(', ');
   return `${counted(rows.length, 'run')} of one epoch on generated payments: ${settings}.`;
 }
@@ -70,12 +73,13 @@ export interface BaselineFinding {
 /** Compares the protocol with each baseline that was measured. */
 export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFinding[] {
   const varying = varyingAxes(rows);
+  const caveat = rows.some(({ oprfBytes }) => oprfBytes > 0) ? ', not counting the OPRF' : '';
   return BASELINES.flatMap((baseline) => {
     const compared = comparableRows(rows, baseline);
     if (compared.length === 0) return [];
     const wins = compared.filter((row) => beats(row, baseline)).length;
     const own = breakEvens.filter((each) => each.baseline === baseline);
-    const tally = `Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}.`;
+    const tally = `Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}${caveat}.`;
     return {
       summary:
         own.length === 0 ? `${tally} This grid contains no break-even point.` : `${tally} It breaks even:`,
@@ -97,7 +101,7 @@ function breakEvenInWords({ axis, wins, loses }: BreakEven, varying: readonly Sw
 
 /** Describes a run that reached no agreement or violated a guarantee. */
 export const failureInWords = (row: SweepRow): string =>
-  `${settingsInWords(row, SWEEP_AXES)}: ${row.violations[0] ?? 'agreement was not reached'}`;
+  `${settingsInWords(row, READING_ORDER)}: ${row.violations[0] ?? 'agreement was not reached'}`;
 
 const CSV_COLUMNS = [
   'banks',

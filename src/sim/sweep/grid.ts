@@ -107,7 +107,7 @@ export function estimatedSeconds({ banks, records, divergence, disputed, profile
   const signatures = 0.03 * banks + 0.002 * banks ** 2;
   const datasets = 5e-5 * banks * records;
   const differences = 1e-4 * banks * records * divergence;
-  const disputes = 1e-4 * banks ** 2 * records * disputed;
+  const disputes = 2e-4 * banks ** 2 * records * disputed;
   const oprf = profile === 'private' ? 1e-3 * banks ** 2 * records : 0;
   return signatures + datasets + differences + disputes + oprf;
 }

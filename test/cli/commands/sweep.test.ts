@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sweep } from '../../../src/sim/index.js';
+import { blocksOf, textOf } from '../../package/documents.js';
 import { build, concordat, refusal, spawned } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -33,6 +34,16 @@ describe('concordat sweep', () => {
     );
     expect(first).toMatch(`4,10,0,true,${expected.rows[0]!.bytes},`);
     expect(folder.text('page.html')).toContain('--banks 4 --records 100,10 --divergence 0,0.1');
+  });
+
+  it('prints the table that the tutorial shows', async () => {
+    const [command, table] = blocksOf(textOf('docs/tutorials/message-sizes.md'));
+    const args = command!.code.trim().split(' ').slice(2);
+    const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
+    expect(code).toBe(0);
+    expect(stdout).toContain(table!.code);
+    for (const range of ['20 and 25', '40 and 50', '300 and 400'])
+      expect(stdout).toContain(`between ${range} records`);
   });
 
   it.each([
