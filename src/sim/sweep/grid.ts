@@ -104,11 +104,11 @@ export function planGrid(options: SweepOptions): Grid {
  * off by a factor of three.
  */
 export function estimatedSeconds({ banks, records, divergence, disputed, profile }: SweepPoint): number {
-  const signatures = 0.03 * banks + 0.002 * banks ** 2;
+  const signatures = 0.03 * banks + 0.006 * banks ** 2;
   const datasets = 5e-5 * banks * records;
   const differences = 1e-4 * banks * records * divergence;
   const disputes = 2e-4 * banks ** 2 * records * disputed;
-  const oprf = profile === 'private' ? 1e-3 * banks ** 2 * records : 0;
+  const oprf = profile === 'private' ? 1.5e-3 * banks ** 2 * records : 0;
   return signatures + datasets + differences + disputes + oprf;
 }
 
