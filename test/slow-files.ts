@@ -75,6 +75,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/docstring-examples.test.ts',
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',
+  'test/package/figures.test.ts',
   'test/package/guides.test.ts',
   'test/package/replication-guides.test.ts',
   'test/package/package.test.ts',

@@ -76,7 +76,7 @@ describe('the documentation', () => {
   it('names the command that writes each generated page', () => {
     const generated = markdownFiles().filter((file) => /^docs.generated/.test(file));
     expect(generated.length).toBeGreaterThan(2);
-    for (const file of generated) expect(textOf(file), file).toMatch(/^<!--.*(npm run|node) .*-->\n/);
+    for (const file of generated) expect(textOf(file), file).toMatch(/^<!--.*(npm run|npx) .*-->\n/);
   });
 
   it('says of every block what language it is in', () => {

@@ -158,18 +158,9 @@ it('type-checks at every entry point in a project that asks for no declarations 
   expect(typeErrors(project, files, consumer).map(({ file, text }) => `${file}: ${text}`)).toEqual([]);
 });
 
-describe('the examples of the README', () => {
-  it('run as they stand in a project of somebody else', async () => {
-    const shown = snippets().filter(({ place }) => place.startsWith('README.md'));
-    expect(shown.length).toBe(2);
-    const marks = shown.map(({ code }, i) => {
-      project.write(`readme-${i}.mjs`, transpiled(code));
-      return `console.log('==');\nawait import('./readme-${i}.mjs');`;
-    });
-    const { stdout } = await run(process.execPath, [project.write('readme.mjs', marks.join('\n'))]);
-    expect(stdout.split('==\n').slice(1)).toEqual([
-      `true { account: 1n, owner: 'Ada', balance: '12.50' }\n{ account: 2n } balance 7.00 [ 'west' ]\n64 true\n`,
-      `[ { account: 1n, balance: 100n } ] [ 'north' ]\n`,
-    ]);
-  });
+it('the example of the README prints what it says, in a project of somebody else', async () => {
+  const [example, ...others] = snippets().filter(({ place }) => place.startsWith('README.md'));
+  expect(others).toEqual([]);
+  const { stdout } = await run(process.execPath, [project.write('readme.mjs', transpiled(example!.code))]);
+  expect(stdout).toBe(/^console\.log.* \/\/ (.+\n)/m.exec(example!.code)![1]);
 });

@@ -1,0 +1,55 @@
+import { readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { build, ROOT, spawned } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { blocksOf, textOf } from './documents.js';
+
+let folder: Folder;
+beforeAll(() => {
+  build();
+  folder = new Folder();
+});
+afterAll(() => folder.remove());
+
+/** Resolves a path into `examples/`, which may end in a pattern such as `*.csv`. */
+function expand(word: string): string[] {
+  if (!word.startsWith('examples/')) return [word];
+  if (!word.includes('*')) return [join(ROOT, word)];
+  const directory = join(ROOT, dirname(word));
+  return readdirSync(directory)
+    .filter((name) => name.endsWith(basename(word).slice(1)))
+    .map((name) => join(directory, name));
+}
+
+function outputOf(command: string): string {
+  const { code, stdout, stderr } = spawned(folder.path, ...command.split(' ').slice(2).flatMap(expand));
+  expect(code, `${command}\n${stderr}`).toBe(0);
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree/g;
+
+const sections = ['README.md', 'docs/evaluation.md'].flatMap((file) =>
+  textOf(file)
+    .split(/^## /m)
+    .map((text) => ({
+      name: `${file}: ${text.split('\n')[0]}`,
+      figures: text.replaceAll(/\s+/g, ' ').match(FIGURE) ?? [],
+      commands: blocksOf(text).flatMap(({ code }) => code.match(/^npx concordat .+/gm) ?? []),
+    }))
+    .filter(({ figures, commands }) => figures.length + commands.length > 0),
+);
+
+it('finds the sections that have figures', () => {
+  expect(sections.flatMap(({ figures }) => figures).length).toBeGreaterThan(15);
+});
+
+it.each(sections)(
+  'the commands print the figures of $name',
+  { timeout: 300_000 },
+  ({ figures, commands }) => {
+    const output = commands.map(outputOf).join(' ');
+    expect(figures.filter((figure) => !output.includes(` ${figure}`))).toEqual([]);
+  },
+);
