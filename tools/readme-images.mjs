@@ -110,8 +110,8 @@ async function writeScreenshot() {
   try {
     const page = await browser.newPage({ viewport: { width: 1000, height: 1000 }, colorScheme: 'light' });
     await page.goto(pathToFileURL('out/report.html').href);
-    // The picture ends below the first section, so that it cuts no table in half.
-    const { y, height } = await page.locator('section').first().boundingBox();
+    // The picture ends below the navigation, so that it cuts no table in half.
+    const { y, height } = await page.locator('header').boundingBox();
     const png = await page.screenshot({ clip: { x: 0, y: 0, width: 1000, height: y + height + 12 } });
     if (png.length > MAX_SCREENSHOT_BYTES)
       throw new Error(`the screenshot is too large: ${byteSize(png.length)}`);
