@@ -89,7 +89,7 @@ export function sweepPage(result: SweepResult, command: string): string {
         content: html`${findings}<p class="soft">Each break-even point is given as the two measured values between which it lies. To narrow it down, sweep more values between them.</p>`,
       },
       ...plotted.slice(1).map(({ section }) => section),
-      { id: 'runs', title: 'All runs', content: rowsTable(rows, varying, 'All runs', true) },
+      { id: 'runs', title: 'All runs', content: rowsTable(rows, varying, 'Table of all runs', true) },
       { id: 'counted', title: 'What is counted', content: bulletList(DEFINITIONS) },
       { id: 'again', title: 'Run it again', content: html`<pre>${command}</pre>` },
     ],
@@ -138,7 +138,7 @@ function plotsAlong(rows: readonly SweepRow[], axis: NumericAxis): { section: Se
         lines: LINES.map((line) => ({ ...line, bytes: series.map((row) => row[line.key]) })),
       },
       legend: html``,
-      table: rowsTable(series, [axis], caption, false),
+      table: rowsTable(series, [axis], `${caption}, as a table`, false),
     };
     return {
       figure,

@@ -1,0 +1,41 @@
+import { describe, expect, it } from 'vitest';
+import { planGrid } from '../../../src/sim/sweep/grid.js';
+
+describe('the grid of a sweep', () => {
+  it('has every combination, with numbers in ascending order', () => {
+    const { points } = planGrid({ banks: [10, 4], records: [100, 20] });
+    expect(points.map(({ banks, records }) => `${banks}/${records}`)).toEqual([
+      '4/20',
+      '4/100',
+      '10/20',
+      '10/100',
+    ]);
+  });
+
+  const many = Array.from({ length: 400 }, (_, i) => i + 1);
+  it.each<[object, string]>([
+    [{ banks: 4 }, 'banks is not a list'],
+    [{ records: [] }, 'records is an empty list'],
+    [{ records: [5, 5] }, 'records lists 5 twice'],
+    [{ records: [null] }, 'records lists null'],
+    [{ banks: [4, 1.5] }, 'banks is 1.5, not a whole number'],
+    [{ divergence: [2] }, 'divergence is 2, not a share'],
+    [{ divergence: [0.6], disputed: [0, 0.6] }, 'disputed and divergence are above 1'],
+    [{ profile: ['secret'] }, 'profile is "secret", not one of'],
+    [{ banks: [3], profile: ['private'] }, 'private protects nothing'],
+    [{ banks: [3, 4], adversary: ['silent'] }, 'silent needs at least 4 banks'],
+    [{ adversary: ['nobody'] }, 'unknown adversary "nobody"'],
+    [{ bank: [4] }, 'bank is not an option'],
+    [{ records: many, divergence: many.map((i) => i / 400), force: true }, '480,000 runs'],
+  ])('refuses bad options (%#)', (options, message) => {
+    expect(() => planGrid(options)).toThrow(message);
+  });
+
+  it('is refused with an estimate if it is too large, unless it is forced', () => {
+    const large = { banks: [100], records: [1_000_000] };
+    expect(() => planGrid(large)).toThrow(
+      /^force is needed .* 1 run would take roughly \d+ \w+ of processor time/,
+    );
+    expect(planGrid({ ...large, force: true }).points).toHaveLength(1);
+  });
+});
