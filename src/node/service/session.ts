@@ -35,7 +35,7 @@ export const TICK_MS = 200;
 const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];
 
 /** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
-const MIN_READ_INTERVAL_MS = 200;
+export const MIN_READ_INTERVAL_MS = 200;
 
 /** The records of one run. */
 interface RunRecords {

@@ -1,6 +1,7 @@
 /** The simulated host of a real `StartBarrier`. It does what `Session` does, on a simulated disk and export. */
 
 import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { MIN_READ_INTERVAL_MS } from '../../../src/node/service/session.js';
 import type { BarrierInput, BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier, TICK_TIMER } from '../../../src/protocol/barrier/start-barrier.js';
 import { type Instant, Schedule } from '../../../src/protocol/barrier/time.js';
@@ -51,7 +52,7 @@ export class HonestNode implements SimNode {
   isForwarding = false;
   readonly #backups: { readonly at: number; readonly disk: Disk }[] = [];
   #read: Records | null = null;
-  #reading: { readonly epoch: number; readonly run: number } | null = null;
+  #reading: { readonly epoch: number; readonly run: number; readonly since: number } | null = null;
   #consented = 0;
   #linked = '';
   #writes = 0;
@@ -179,6 +180,7 @@ export class HonestNode implements SimNode {
     if (placed !== this.#consented)
       this.#step({ type: 'consent', epoch, successor: placed ? successorId(placed) : null });
     this.#consented = placed;
+    this.#abandonSupersededRead();
 
     const read = barrier.hasRecords ? this.#read : null;
     const isEvaluating = read !== null && now.elapsed < read.readAt + this.settings.evaluateMs;
@@ -234,7 +236,7 @@ export class HonestNode implements SimNode {
     const checker = simulation.checkerOf(this);
     switch (output.type) {
       case 'read':
-        this.#reading = output;
+        this.#reading = { ...output, since: simulation.now };
         this.#runs.add(output.run);
         this.#timers.push({ id: 'read', after: this.settings.readMs });
         break;
@@ -303,6 +305,16 @@ export class HonestNode implements SimNode {
     const late = this.#during(this.simulation.scenario.lateExports);
     const time = late?.fromMs ?? this.simulation.now;
     return late?.isMissing ? -1 : time - (time % EXPORT_MS);
+  }
+
+  /** Gives up a read for a run that the bank has left, as a real node does. */
+  #abandonSupersededRead(): void {
+    const reading = this.#reading;
+    if (!reading || reading.run === this.barrier.status.run) return;
+    if (this.simulation.now - reading.since < MIN_READ_INTERVAL_MS) return;
+    this.simulation.facts.add('an abandoned read');
+    this.#reading = null;
+    this.#step({ type: 'read-abandoned' });
   }
 
   #finishRead(): void {

@@ -23,6 +23,7 @@ export const MIN_COVERAGE = {
   'a crash after a write': 0.2,
   'a restored backup': 0.15,
   'an unreadable export': 0.15,
+  'an abandoned read': 0.15,
   'a withdrawal': 0.15,
   'a move to a later run': 0.15,
   'a catch-up': 0.15,
