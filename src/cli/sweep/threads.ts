@@ -3,6 +3,9 @@ import { estimatedSeconds, type Grid } from '../../sim/sweep/grid.js';
 import { PointRunner } from '../../sim/sweep/point-runner.js';
 import { builtProgram, Thread } from '../../system/thread.js';
 
+/** A run creates many short-lived objects, so a larger young generation saves garbage collections. */
+const HEAP = { maxYoungGenerationSizeMb: 192 };
+
 /**
  * Measures the points of a grid in at most `count` threads, and returns the rows in the grid's order. A row depends
  * only on its point and the seed, so the number of threads does not change the result.
@@ -32,7 +35,10 @@ export async function measureInThreads(
     return rows;
   }
   const program = builtProgram('cli/sweep/worker.js');
-  const threads = Array.from({ length: needed }, () => new Thread(program, { workerData: seed }));
+  const threads = Array.from(
+    { length: needed },
+    () => new Thread(program, { workerData: seed, resourceLimits: HEAP }),
+  );
   try {
     await Promise.all(threads.map((thread) => drain((point) => thread.request(point))));
   } finally {

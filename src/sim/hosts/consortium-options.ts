@@ -109,6 +109,8 @@ export interface SimulatedConsortiumOptions extends ResultRules {
    * it under `shared` to see which of these promises an attack breaks there.
    */
   readonly checkPrivacy?: boolean;
+  /** True skips the checks that recompute the result from all records: of inclusion, the result and disclosure. */
+  readonly skipsRecomputation?: boolean | undefined;
   /** The keys of each bank. By default they are derived from the seed. */
   readonly keys?: readonly BankKeys[];
   /** Keeps the derived keys by the bank's name, for further runs with the same seed. */

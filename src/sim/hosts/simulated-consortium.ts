@@ -117,6 +117,7 @@ export class SimulatedConsortium {
       maxDifferences: differenceLimit(manifest),
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
       privacy: privacyFacts(options, manifest),
+      skipsRecomputation: options.skipsRecomputation,
       honest: this.#honest(),
       clock: {
         deltaMs: network.deltaMs,

@@ -13,6 +13,8 @@ export interface PrivacyFacts {
 
 /** The facts about a consortium and its run that the invariant checker takes as given. */
 export interface CheckerFacts {
+  /** True skips the checks that recompute the result from all records: of inclusion, the result and disclosure. */
+  readonly skipsRecomputation?: boolean | undefined;
   /** The name of each bank, by index. */
   readonly ids: readonly string[];
   /** The number of tolerated faults, f. */

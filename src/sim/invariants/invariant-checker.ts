@@ -265,6 +265,7 @@ export class InvariantChecker {
       if (summed > 0 && summed < this.facts.faults + 3)
         this.#alarm('confidentiality', `totals over ${summed} banks reveal the figures of one of them`);
     }
+    if (this.facts.skipsRecomputation) return;
     const truth = epoch && new GroundTruth(this.facts, epoch);
     if (epoch && truth) {
       if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#outliers, this.#alarm);

@@ -99,6 +99,8 @@ export interface RunOptions extends DryRunSetup {
   readonly outages?: readonly Outage[];
   /** Keeps the derived keys by the bank's name, for further runs with the same seed. */
   readonly keyCache?: Map<string, BankKeys>;
+  /** True skips the checks that recompute the result from all records: of inclusion, the result and disclosure. */
+  readonly skipsRecomputation?: boolean;
   /** False skips naive broadcast, the lower bound and the accuracy. */
   readonly baseline?: boolean;
   readonly compress?: boolean | undefined;
@@ -152,6 +154,7 @@ export class ConsortiumRun {
       // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
       ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
       keyCache: options.keyCache,
+      skipsRecomputation: options.skipsRecomputation,
       ...(outages && { outages }),
       parameters: options.manifestParameters,
       ...options.rules,

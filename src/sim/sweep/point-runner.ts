@@ -22,7 +22,13 @@ export class PointRunner {
     const { adversary, ...settings } = point;
     const adversaries = adversary === 'none' ? [] : [adversary];
     const plan = await planGeneratedRun({ ...settings, adversaries, seed: this.seed }, this.#truths);
-    const { report, last } = runConsortium({ ...plan, baseline: false, keyCache: this.#keys });
+    const { report, last } = runConsortium({
+      ...plan,
+      baseline: false,
+      keyCache: this.#keys,
+      // Recomputing the result is expensive, so it is kept for runs under attack.
+      skipsRecomputation: adversary === 'none',
+    });
     const honest = [...last.datasets.keys()].filter((bank) => !plan.adversaries.has(bank));
     const lowerBoundBytes = lowerBounds(last, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0);
     // As in `simulate`, a bank that sent nothing in the protocol is silent in the baselines too.

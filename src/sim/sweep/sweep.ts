@@ -7,8 +7,9 @@ import { PointRunner } from './point-runner.js';
  * Simulates one epoch for every combination of the given settings, and compares its bytes with naive broadcast,
  * compressed broadcast, a trusted hub and the lower bound. The result names the break-even points within the grid.
  *
- * Each row has the figures that {@link simulate} reports for the same settings and seed, and the same checker
- * watches the guarantees. The runs occupy the calling thread one after another; the command `concordat sweep`
+ * Each row has the figures that {@link simulate} reports for the same settings and seed. Every run is checked
+ * for agreement, integrity and termination. Runs with an adversary get all checks of `simulate`, which also recompute
+ * the result from the records. The runs occupy the calling thread one after another; the command `concordat sweep`
  * spreads them over all cores.
  *
  * @throws `OPTION_INVALID`, also for a grid that is too large without `force`; `ADVERSARY_UNKNOWN`
