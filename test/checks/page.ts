@@ -8,8 +8,9 @@ import type { NamesByFile } from './types.js';
 
 const code = (text: string): string => `\`${text}\``;
 
-/** Returns a link from the page to a path of the project. */
-const link = (path: string, text = basename(path)): string => `[${text}](../../${path})`;
+/** Returns a link from the page to a file of the project. A folder is only named, because the site cannot link to it. */
+const link = (path: string, text = basename(path)): string =>
+  path.endsWith('/') ? code(path) : `[${text}](../../${path})`;
 
 const fileLinks = (paths: readonly string[]): string => paths.map((path) => link(path)).join(', ');
 
