@@ -25,6 +25,15 @@ describe('the break-even points of a sweep', () => {
     ]);
   });
 
+  it('count the OPRF, in the summary and on the page too', () => {
+    const costs = { profile: 'private', bytes: 30_000, oprfBytes: 300_000, naiveBytes: 250_000 } as const;
+    const result = sweepResult(1, [sampleRow(4, 10, { ...costs, naiveBytes: 1 }), sampleRow(4, 200, costs)]);
+    expect(result.breakEvens.filter(({ baseline }) => baseline === 'naiveBytes')).toEqual([]);
+    expect(baselineFindings(result)[0]!.summary).toContain('naive broadcast in 0 of 2 runs');
+    expect(sweepLines(result, plain).join(' ')).toContain('330 kB');
+    expect(sweepPage(result, '')).toContain('1.3× more');
+  });
+
   it('are not extrapolated beyond the grid', () => {
     const result = sweepResult(1, [sampleRow(4, 100), sampleRow(4, 1000)]);
     expect(result.breakEvens).toEqual([]);

@@ -63,7 +63,7 @@ export type Baseline = (typeof BASELINES)[number];
 
 /** A break-even point, given as the two neighbouring measured points between which it lies. Nothing is interpolated. */
 export interface BreakEven {
-  /** The member of a row with which `bytes` is compared. */
+  /** The member of a row with which the sum of `bytes` and `oprfBytes` is compared. */
   readonly baseline: 'naiveBytes' | 'naiveCompressedBytes' | 'hubBytes';
   /** The only setting in which the two points differ. */
   readonly axis: 'records' | 'divergence' | 'disputed' | 'banks';
@@ -101,8 +101,11 @@ export function sweepResult(seed: number, rows: readonly SweepRow[]): SweepResul
 export const comparableRows = (rows: readonly SweepRow[], baseline: Baseline): SweepRow[] =>
   rows.filter((row) => row.agreement && row[baseline] !== null);
 
+/** Returns the bytes that are compared with the baselines. The epoch cannot begin without the OPRF, so that counts too. */
+export const totalBytes = (row: SweepRow): number => row.bytes + row.oprfBytes;
+
 /** Returns whether the protocol sent fewer bytes than a baseline that was measured. */
-export const beats = (row: SweepRow, baseline: Baseline): boolean => row.bytes < row[baseline]!;
+export const beats = (row: SweepRow, baseline: Baseline): boolean => totalBytes(row) < row[baseline]!;
 
 /** Groups rows into series whose rows differ only in `axis`. The order of the rows is kept. */
 export function seriesAlong(rows: readonly SweepRow[], axis: SweepAxis): SweepRow[][] {

@@ -1,4 +1,4 @@
-import type { SweepAxis, SweepResult, SweepRow } from '../model/sweep.js';
+import { type SweepAxis, type SweepResult, type SweepRow, totalBytes } from '../model/sweep.js';
 import { PAGE_WIDTH, wrapped } from '../terminal/layout.js';
 import type { Paint } from '../terminal/paint.js';
 import { isSound } from '../text/findings.js';
@@ -24,7 +24,7 @@ type Column = readonly [title: string, text: (row: SweepRow) => string];
 const size = (bytes: number | null): string => (bytes === null ? '' : byteSize(bytes));
 
 const MEASURES: readonly Column[] = [
-  ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(row.bytes)}`],
+  ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(totalBytes(row))}`],
   ['naive', (row) => size(row.naiveBytes)],
   ['compressed', (row) => size(row.naiveCompressedBytes)],
   ['hub', (row) => size(row.hubBytes)],

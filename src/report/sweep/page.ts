@@ -11,6 +11,7 @@ import {
   type SweepResult,
   type SweepRow,
   seriesAlong,
+  totalBytes,
 } from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
 import { byteSize, counted, ratio } from '../text/numbers.js';
@@ -65,7 +66,8 @@ const DEFINITIONS = [
 
 /** Renders a sweep as one self-contained HTML page. */
 export function sweepPage(result: SweepResult, command: string): string {
-  const { rows } = result;
+  // Every plot, tile and table shows the protocol's bytes with those of the OPRF.
+  const rows = result.rows.map((row) => ({ ...row, bytes: totalBytes(row) }));
   const varying = varyingAxes(rows);
   const plotted = NUMERIC_AXES.filter((axis) => varying.includes(axis)).map((axis) => plotsAlong(rows, axis));
   const failed = rows.filter((row) => !isSound(row));

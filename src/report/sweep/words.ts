@@ -23,7 +23,7 @@ export const BASELINE_NAMES: Readonly<Record<Baseline, string>> = {
 
 /** The caveat for a sweep that has runs under the private profile. */
 export const OPRF_NOTE =
-  'Under the private profile, banks also exchange OPRF evaluations: for every record before the first epoch, and later only for changes. These bytes are listed apart, and the comparisons leave them out.';
+  'Under the private profile, banks evaluate an oblivious pseudorandom function (OPRF) on every record before the first epoch. Concordat’s bytes include this traffic, and the column OPRF shows it alone. Later epochs need it only for changed records.';
 
 /** The order in which a sentence names all settings. */
 const READING_ORDER = ['banks', 'records', 'divergence', 'disputed', 'profile', 'adversary'] as const;
@@ -73,13 +73,12 @@ export interface BaselineFinding {
 /** Compares the protocol with each baseline that was measured. */
 export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFinding[] {
   const varying = varyingAxes(rows);
-  const caveat = rows.some(({ oprfBytes }) => oprfBytes > 0) ? ', not counting the OPRF' : '';
   return BASELINES.flatMap((baseline) => {
     const compared = comparableRows(rows, baseline);
     if (compared.length === 0) return [];
     const wins = compared.filter((row) => beats(row, baseline)).length;
     const own = breakEvens.filter((each) => each.baseline === baseline);
-    const tally = `Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}${caveat}.`;
+    const tally = `Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}.`;
     return {
       summary:
         own.length === 0 ? `${tally} This grid contains no break-even point.` : `${tally} It breaks even:`,

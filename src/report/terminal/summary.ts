@@ -37,7 +37,7 @@ import {
   percent,
   ratio,
 } from '../text/numbers.js';
-import { oprfFacts } from '../text/oprf-words.js';
+import { comparedWithOprf, oprfFacts } from '../text/oprf-words.js';
 import { proofFacts } from '../text/proof-words.js';
 import {
   type Cell,
@@ -280,7 +280,8 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
 }
 
 /** Compares the traffic with the baselines. A run without agreement achieved nothing, so it is not compared. */
-function baselineLines({ bytes, naive, lowerBoundBytes, protocol, agreement }: Report): string[] {
+function baselineLines(report: Report): string[] {
+  const { bytes, naive, lowerBoundBytes, protocol, agreement } = report;
   if (naive === null) return agreement ? ['--baseline compares this with naive broadcast'] : [];
   const { compressedBytes } = naive;
   if (protocol === 'naive')
@@ -292,9 +293,11 @@ function baselineLines({ bytes, naive, lowerBoundBytes, protocol, agreement }: R
       ? '--compress also compares it with compressed broadcast'
       : `${comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast')} (${byteSize(compressedBytes)})`;
   const bound = ratio(bytes.total, lowerBoundBytes ?? 0);
+  const withOprf = comparedWithOprf(report);
   return [
     ...(saving === null ? [] : [`${saving} (${byteSize(naive.bytes)})`, compressed]),
     ...(bound === null ? [] : [`${bound} the lower bound (${byteSize(lowerBoundBytes!)})`]),
+    ...(withOprf === null ? [] : [withOprf]),
   ];
 }
 

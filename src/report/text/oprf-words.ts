@@ -1,9 +1,20 @@
 import type { Report } from '../model/report.js';
-import { byteSize, counted, grouped, perPeriod } from './numbers.js';
+import { byteSize, comparedWith, counted, grouped, perPeriod } from './numbers.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
 const STATISTICS_LEAK =
   'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
+
+/**
+ * Compares the bytes of the epoch and of its OPRF evaluations together with naive broadcast, because the epoch's bytes
+ * alone overstate the saving. Returns null unless both were measured and the banks agreed.
+ */
+export function comparedWithOprf({ oprf, bytes, naive, agreement }: Report): string | null {
+  if (!oprf?.bytes || !naive || !agreement) return null;
+  const total = bytes.total + oprf.bytes;
+  const comparison = comparedWith(total, naive.bytes, 'naive broadcast');
+  return comparison && `${byteSize(total)} with the OPRF, ${comparison}`;
+}
 
 /**
  * Returns label and text pairs on the cost of the OPRF and the number of guesses that it allows. Empty under
@@ -21,7 +32,7 @@ export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string,
     ],
     [
       '',
-      `${byteSize(oprf.bytes)} in ${counted(oprf.messages, 'message')} ahead of the epoch, beside its own ${byteSize(bytes.total)}`,
+      `${byteSize(oprf.bytes)} in ${counted(oprf.messages, 'message')} before the epoch, which itself took ${byteSize(bytes.total)}`,
     ],
     [
       'Budget',

@@ -170,7 +170,7 @@ export function checkDataOptions(options: DataOptions, banks: number): Required<
   const divergence = share('divergence', options.divergence ?? 0.01);
   const disputed = share('disputed', options.disputed ?? 0);
   const noise = share('noise', options.noise ?? 0);
-  if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
+  if (divergence + disputed > 1) optionError('disputed', 'and the divergence add up to more than 1');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   return { records, divergence, disputed, noise };
 }

@@ -165,7 +165,7 @@ describe('simulate', () => {
 
   it.each([
     [['--disputed', '1.5'], /--disputed.*from 0 to 1/],
-    [['--disputed', '1'], /^--disputed and divergence are above 1 together$/],
+    [['--disputed', '1'], /^--disputed and the divergence add up to more than 1$/],
     [['--disputed', '0.1', '--banks', '1'], /^--disputed needs two banks/],
     [['--noise', '-1'], /--noise.*from 0 to 1/],
     [['--quota', '-1'], /--quota.*from 0 to 4294967295/],

@@ -15,7 +15,8 @@ import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { signaturesJson } from '../../../src/report/files/tree-file.js';
-import { oprfFacts } from '../../../src/report/text/oprf-words.js';
+import { costTiles } from '../../../src/report/html/first-screen.js';
+import { comparedWithOprf, oprfFacts } from '../../../src/report/text/oprf-words.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
 import { simulationReport } from '../../../src/sim/run/generated-run.js';
@@ -65,6 +66,13 @@ describe('an epoch with OPRF outputs', () => {
     });
     expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
     expect(oprfFacts(report).join()).toContain('statistics are opened');
+  });
+
+  it('is compared with naive broadcast together with its evaluations', async () => {
+    const report = await simulationReport({ banks: 4, records: 40, profile: 'private' });
+    expect(report.bytes.total).toBeLessThan(report.naive!.bytes);
+    expect(comparedWithOprf(report)).toMatch(/kB with the OPRF, [\d.]+× more than naive broadcast$/);
+    expect(JSON.stringify(costTiles(report))).toContain('with the OPRF');
   });
 
   it('opens no statistics that nobody asked for', async () => {
