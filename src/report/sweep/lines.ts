@@ -56,7 +56,7 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
     ...findings,
     '',
     ...(failed.length === 0
-      ? paragraph('✔ In every run the honest banks agreed, and no guarantee was violated.')
+      ? paragraph('✔ In every run the honest banks agreed, and no check failed.')
       : [...paragraph('✘ These runs failed:'), ...failed.map(failureInWords).flatMap(item)]),
   ];
 }

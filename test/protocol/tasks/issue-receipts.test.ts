@@ -24,7 +24,10 @@ describe('the receipts that a host of the core issues', () => {
     const verify = (receipt: object) => verifyReceipt(manifestDocument(manifest), receipt);
     const name = manifest.schema.key[0]!;
     const row = sealedTable(manifest, sealed).rows[2]!;
-    expect(await verify(issue(row))).toMatchObject({ key: [String(row[name])], claim: { state: 'present' } });
+    expect(await verify(issue(row))).toMatchObject({
+      key: { [name]: String(row[name]) },
+      claim: { state: 'present' },
+    });
     const absent = { [name]: '999999' };
     expect(() => issue(absent)).toThrow(expect.objectContaining({ code: 'RECEIPT_KEY_ABSENT' }));
     expect(await verify(issue(absent, { absence: true }))).toMatchObject({ claim: { state: 'absent' } });

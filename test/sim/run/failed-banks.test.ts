@@ -168,7 +168,7 @@ describe('reconcile', () => {
     expect(await failure({ schema: PAYMENTS })).toMatchObject({
       code: 'OPTION_INVALID',
       option: 'datasets',
-      reason: 'has "bank-01" under another schema',
+      reason: expect.stringContaining('has "bank-01" under another schema: failed-banks version 1'),
     });
   });
 
