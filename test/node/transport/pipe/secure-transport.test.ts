@@ -127,7 +127,7 @@ describe.each(['before', 'after'])(
 
 it('shows the relay no plaintext, manifest or identity key, and no message over the limit', async () => {
   const seen: Uint8Array[] = [];
-  const broker = new Broker((message) => seen.push(message.bytes) && honest(message, broker), 1000);
+  const broker: Broker = new Broker((message) => seen.push(message.bytes) && honest(message, broker), 1000);
   const { a, b } = await pair(broker);
   a.links.send(1, Buffer.from('confidential'.repeat(10_000)));
   await expect.poll(() => b.received.length).toBe(1);
@@ -203,7 +203,7 @@ it('does not let a dialed bank obtain a cookie that another bank issues in the d
 });
 
 it('answers other banks while a bank that floods it accepts nothing', async () => {
-  const broker = new Broker((message) =>
+  const broker: Broker = new Broker((message) =>
     message.to === 'c' ? new Promise(() => {}) : honest(message, broker),
   );
   await start(broker.pipe('b'), 'b');
