@@ -20,7 +20,7 @@ describe('the grid of a sweep', () => {
     [{ records: [null] }, 'records lists null'],
     [{ banks: [4, 1.5] }, 'banks is 1.5, not a whole number'],
     [{ divergence: [2] }, 'divergence is 2, not a share'],
-    [{ divergence: [0.6], disputed: [0, 0.6] }, 'disputed and divergence are above 1'],
+    [{ divergence: [0.6], disputed: [0, 0.6] }, 'add up to more than 1'],
     [{ profile: ['secret'] }, 'profile is "secret", not one of'],
     [{ banks: [3], profile: ['private'] }, 'private protects nothing'],
     [{ banks: [3, 4], adversary: ['silent'] }, 'silent needs at least 4 banks'],
