@@ -144,4 +144,11 @@ export const SLOW_FILES: readonly string[] = [
   'test/zk/mutants.test.ts',
   'test/zk/prover.test.ts',
   'test/zk/templates.test.ts',
+  'test/sim/hosts/oprf-rounds.test.ts',
+  'test/cli/settings.test.ts',
+  'test/replication/log/attacks.test.ts',
+  'test/protocol/local/local-run.test.ts',
+  'test/cli/commands/signer.test.ts',
+  'test/node/replication/host.test.ts',
+  'test/cli/commands/oprf-key.test.ts',
 ];
