@@ -14,7 +14,10 @@ import { parseDecimal } from './value.js';
 
 const strings = v.array(v.string());
 
-/** The JSON form of a schema, apart from the definitions of its fields. */
+/**
+ * The JSON form of a schema, apart from the definitions of its fields.
+ * @internal
+ */
 export const schemaShape = v.strictObject({
   name: v.string(),
   version: v.number(),
@@ -57,7 +60,10 @@ const common = {
   max: v.optional(v.string()),
 };
 
-/** The JSON form of a field. */
+/**
+ * The JSON form of a field.
+ * @internal
+ */
 export const fieldShape = v.variant('type', [
   v.strictObject({ type: v.literal('integer'), ...common }),
   v.strictObject({ type: v.literal('decimal'), scale: v.number(), ...common }),
