@@ -25,7 +25,7 @@ function expand(word: string): string[] {
 function outputOf(command: string): string {
   const { code, stdout, stderr } = spawned(folder.path, ...command.split(' ').slice(2).flatMap(expand));
   expect(code, `${command}\n${stderr}`).toBe(0);
-  return stdout.replaceAll(/\s+/g, ' ');
+  return stdout.replaceAll(/[\s(]+/g, ' ');
 }
 
 const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree/g;
