@@ -260,6 +260,14 @@ export class Dataset<S extends Schema = any> {
     return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added, before));
   }
 
+  /**
+   * @internal Returns a dataset with some of the `rows` of this one, in their order. It shares the storage, and the
+   * `oprf` origin, which therefore also finds records outside the subset.
+   */
+  subset(rows: Uint32Array): Dataset {
+    return new Dataset(this.schema, this.store, rows, this.oprf);
+  }
+
   /** @internal Wraps all rows of a store, which must be sorted and have unique keys. */
   static sorted(schema: Schema, store: RecordStorage): Dataset {
     const rows = new Uint32Array(store.size);

@@ -1,0 +1,107 @@
+/**
+ * The base is the table that the previous epoch sealed. Banks reconcile only their differences from it, so an
+ * epoch costs what changed. This file has the types that the protocol, its hosts and the reports share.
+ *
+ * A base is an RFC 9162 Merkle tree whose leaf i is row i. Each leaf also commits, under a separate salt, to the
+ * next key digest in the table, which proves that the keys between the two are absent (an indexed Merkle tree).
+ * Leaf 0 is a sentinel before the first key. It is salted again in every epoch, so no two epochs have the same
+ * root. A removed row leaves a tombstone, and a key that returns gets a new number.
+ */
+
+import type { WireRecordFormat } from '../oprf/wire-record.js';
+
+/** The public description of a base, which a seal states. */
+export interface BaseSummary {
+  /** The Merkle root, 32 bytes. */
+  readonly root: Uint8Array;
+  /** The number of leaves: the sentinel, the rows and the tombstones. */
+  readonly leaves: number;
+  /** The number of rows, including the suspended ones. */
+  readonly rows: number;
+}
+
+/** A whole record that the rules decided. */
+export interface DecidedRecord {
+  /** The digest of the key, 32 bytes. Under the `private` profile it is the OPRF output of that digest. */
+  readonly keyDigest: Uint8Array;
+  /** The record's canonical bytes. */
+  readonly bytes: Uint8Array;
+  /** The OPRF element of the key, 32 bytes. It is present only under the `private` profile. */
+  readonly oprfElement?: Uint8Array;
+}
+
+/** A row of a base. */
+export interface BaseRow extends DecidedRecord {
+  /** The index of the row's leaf, from 1. It stays the same until the row is removed. */
+  readonly number: number;
+  /**
+   * Whether the epoch that sealed this base left the key undecided, decided it in part, or overrode it. The record
+   * is then an earlier epoch's. It is still the reference for claims, but it is not in the result and gets no receipt.
+   */
+  readonly isSuspended: boolean;
+}
+
+/** The changes that an epoch makes to its base. */
+export interface ChangeSet {
+  /**
+   * The epoch's salt, 32 bytes. The salts of the written leaves derive from it, from the previous base's secret
+   * and from a digest of these changes.
+   */
+  readonly salt: Uint8Array;
+  /**
+   * The records that are new or replace a row, in ascending order of key digest. New keys are numbered in this
+   * order. The iterable may be read more than once, and its items are valid only until the next one is read.
+   */
+  readonly records: Iterable<DecidedRecord>;
+  /** The numbers of the rows to remove, ascending. */
+  readonly removed: readonly number[] | Uint32Array;
+  /** The numbers of all rows that are suspended in the new base, ascending. */
+  readonly suspended: readonly number[];
+}
+
+/** One key whose row differs between two bases. A side is null if that base lacks the key. */
+export interface RowDifference {
+  readonly before: BaseRow | null;
+  readonly after: BaseRow | null;
+}
+
+/**
+ * A table as one epoch sealed it. It never changes, and stays readable until its store prunes it. All reads are
+ * synchronous. A failure of the storage is never a `ConcordatError`, which a bank would take for a peer's fault.
+ */
+export interface Base {
+  readonly format: WireRecordFormat;
+  readonly summary: BaseSummary;
+  /** The `columnStatistics` of all rows, including the suspended ones. */
+  readonly statistics: readonly bigint[];
+  /** The length in bytes of the longest record, or 0 if there is none. */
+  readonly longestRecord: number;
+  /** The numbers of the suspended rows, ascending. */
+  readonly suspended: readonly number[];
+  /** Returns the row with this number, or null for the sentinel, a tombstone or a number beyond the tree. */
+  row(number: number): BaseRow | null;
+  /** Returns the row of a key, given the plain digest of that key under either profile. */
+  find(plainKeyDigest: Uint8Array): BaseRow | null;
+  /** Yields all rows in order of their numbers, reading the storage sequentially. */
+  rows(): Iterable<BaseRow>;
+  /**
+   * Yields the keys whose record or suspension differs from another base's, in no particular order. If both bases
+   * descend from one table, the time is proportional to the changes between them.
+   */
+  differencesFrom(earlier: Base): Iterable<RowDifference>;
+  /**
+   * Returns the base that these changes make of this one. It is in the same store, durably, when the call returns.
+   * Applying the same changes again returns the same base.
+   */
+  apply(changes: ChangeSet): Base;
+}
+
+/** The bases that a bank holds under one manifest, in memory or on disk. */
+export interface BaseStore {
+  /** The base without rows. */
+  readonly empty: Base;
+  /** Returns the base with this root, or null if the store lacks it. */
+  get(root: Uint8Array): Base | null;
+  /** Deletes the bases that were stored before the one with this root. */
+  pruneBefore(root: Uint8Array): void;
+}
