@@ -53,6 +53,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile-for.test.ts',
   'test/cli/commands/wrong-uses.test.ts',
   'test/node/service/service.test.ts',
+  'test/model/base.test.ts',
   'test/model/barrier.test.ts',
   'test/node/service/oprf.test.ts',
   'test/node/bank/open-bank.test.ts',

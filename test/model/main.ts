@@ -1,11 +1,13 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, barrier, oprf-key, holder-threshold, slices, period
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, period
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';
+import { AVAILABILITY_WEAKENINGS, searchAvailability } from './base/availability.js';
+import { HISTORY_WEAKENINGS, searchHistories } from './base/histories.js';
 import { BankMachine } from './consensus/bank-machine.js';
 import { type Bounds, Space } from './consensus/bounds.js';
 import { explore } from './consensus/explore.js';
@@ -136,6 +138,21 @@ const parts: Record<string, () => void> = {
         const { states, found } = searchRuns({ runs: 3, views: 2 }, rules);
         return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
       });
+  },
+
+  base() {
+    const expecting = (expected: string | null, { states, found }: Search) => ({
+      counts: `${states} states`,
+      failure: found === expected ? null : (found ?? 'nothing found'),
+    });
+    for (const profile of ['shared', 'private'] as const)
+      report(`the histories of a key: n = 4, ${profile}`, () => expecting(null, searchHistories(profile)));
+    for (const [name, profile, rules, expected] of HISTORY_WEAKENINGS)
+      report(`if ${name}`, () => expecting(expected, searchHistories(profile, rules)));
+    for (const faults of [1, 2, 3])
+      report(`the availability of a base: f = ${faults}`, () => expecting(null, searchAvailability(faults)));
+    for (const [name, rules, expected] of AVAILABILITY_WEAKENINGS)
+      report(`if ${name}`, () => expecting(expected, searchAvailability(1, rules)));
   },
 
   barrier() {
