@@ -21,11 +21,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { asOutput, outputError, systemReason } from './errors.js';
 import { deferSignals } from './signals.js';
 
-/**
- * The contents of files by name. A name may start with a folder, as in `north/breaks.csv`. A content is a string, or
- * pieces of text that are written one after another.
- */
-export type OutputFiles = ReadonlyMap<string, string | Iterable<string>>;
+/** The content of a file: a string, or pieces of text or bytes that are written one after another. */
+export type FileContent = string | Iterable<string | Uint8Array>;
+
+/** The contents of files by name. A name may start with a folder, as in `north/breaks.csv`. */
+export type OutputFiles = ReadonlyMap<string, FileContent>;
 
 /** The mode of a file that everybody may read. */
 export const PUBLIC_FILE = 0o644;
@@ -226,7 +226,7 @@ export function writeFiles(files: ReadonlyMap<string, string>): void {
  * Creates or replaces one file atomically. A symbolic link is followed.
  * @throws `OUTPUT_FAILED`
  */
-export function replaceFile(path: string, content: string | Uint8Array | Iterable<string>): void {
+export function replaceFile(path: string, content: FileContent | Uint8Array): void {
   expectFile(path);
   asOutput(path, () => writeAtomically(followLinks(path), content));
 }
@@ -283,7 +283,7 @@ export function createFiles(files: readonly NewFile[]): void {
  */
 export function writeAtomically(
   path: string,
-  content: string | Uint8Array | Iterable<string>,
+  content: FileContent | Uint8Array,
   options: { readonly mode?: number; readonly install?: (temporary: string, path: string) => void } = {},
 ): void {
   const { mode, install = renameSync } = options;
@@ -309,17 +309,19 @@ const followLinks = (path: string): string => (existsSync(path) ? realpathSync(p
 /** The number of characters that are buffered before a write. */
 const CHUNK_LENGTH = 1 << 16;
 
-function writeSynced(path: string, content: string | Uint8Array | Iterable<string>, mode?: number): void {
+function writeSynced(path: string, content: FileContent | Uint8Array, mode?: number): void {
   const file = openSync(path, 'wx', mode);
   try {
     if (typeof content === 'string' || content instanceof Uint8Array) writeAll(file, content);
     else {
       let pending = '';
       for (const piece of content) {
-        pending += piece;
-        if (pending.length < CHUNK_LENGTH) continue;
+        const isText = typeof piece === 'string';
+        if (isText) pending += piece;
+        if (isText && pending.length < CHUNK_LENGTH) continue;
         writeAll(file, pending);
         pending = '';
+        if (!isText) writeAll(file, piece);
       }
       writeAll(file, pending);
     }

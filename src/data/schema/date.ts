@@ -40,7 +40,7 @@ export function dayNumber(year: number, month: number, day: number): number | nu
  * Converts a day between {@link MIN_DAY} and {@link MAX_DAY} to a calendar date, as the inverse of
  * {@link daysFromCivil}.
  */
-export function civilFromDays(days: bigint): { year: number; month: number; day: number } {
+export function civilFromDays(days: bigint | number): { year: number; month: number; day: number } {
   const shifted = Number(days) + 719_468;
   const era = Math.floor(shifted / 146_097);
   const dayOfEra = shifted - era * 146_097;
@@ -53,12 +53,15 @@ export function civilFromDays(days: bigint): { year: number; month: number; day:
   return { year: era * 400 + yearOfEra + (month <= 2 ? 1 : 0), month, day };
 }
 
-const pad = (value: number | bigint, width: number): string => value.toString().padStart(width, '0');
+const pad = (value: number, width: number): string => value.toString().padStart(width, '0');
+
+/** The texts from `00` to `59`. A table of results has millions of dates, and looking these up is faster than padding. */
+const TWO_DIGITS = Array.from({ length: 60 }, (_, value) => pad(value, 2));
 
 /** Formats a day as `yyyy-MM-dd`. */
-export function formatDay(days: bigint): string {
+export function formatDay(days: bigint | number): string {
   const { year, month, day } = civilFromDays(days);
-  return `${pad(year, 4)}-${pad(month, 2)}-${pad(day, 2)}`;
+  return `${pad(year, 4)}-${TWO_DIGITS[month]}-${TWO_DIGITS[day]}`;
 }
 
 /** Parses exactly `yyyy-MM-dd` into days since 1970-01-01, or returns null. */
@@ -71,11 +74,14 @@ export function parseDay(text: string): bigint | null {
  * Formats a timestamp as `yyyy-MM-ddTHH:mm:ssZ`, with `.SSS` before the Z unless the milliseconds are zero.
  */
 export function formatTimestamp(milliseconds: bigint): string {
-  const ofDay = ((milliseconds % DAY_MS) + DAY_MS) % DAY_MS;
-  const seconds = ofDay / 1000n;
-  const clock = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n].map((part) => pad(part, 2)).join(':');
-  const fraction = ofDay % 1000n === 0n ? '' : `.${pad(ofDay % 1000n, 3)}`;
-  return `${formatDay((milliseconds - ofDay) / DAY_MS)}T${clock}${fraction}Z`;
+  const time = Number(milliseconds);
+  const day = Math.floor(time / 86_400_000);
+  const ofDay = time - 86_400_000 * day;
+  const hour = TWO_DIGITS[Math.floor(ofDay / 3_600_000)];
+  const minute = TWO_DIGITS[Math.floor(ofDay / 60_000) % 60];
+  const second = TWO_DIGITS[Math.floor(ofDay / 1000) % 60];
+  const fraction = ofDay % 1000 === 0 ? '' : `.${pad(ofDay % 1000, 3)}`;
+  return `${formatDay(day)}T${hour}:${minute}:${second}${fraction}Z`;
 }
 
 /** The pattern of an optional UTC offset. Only unambiguous zone names are accepted. */

@@ -7,7 +7,8 @@ import { nameOutcome } from '../model/outcome-details.js';
 import { analysisOf } from '../text/advice.js';
 import { breaksCsv } from './breaks-csv.js';
 import { jsonText } from './formats.js';
-import { explainJsonl, reconciledCsv } from './result-texts.js';
+import { explainJsonl } from './result-texts.js';
+import { reconciledCsv } from './table-csv.js';
 import { TREE_FILE, treeJson } from './tree-file.js';
 
 /** A sealed epoch as one bank holds it. */

@@ -1,5 +1,5 @@
-// The texts of reconciled.csv, rejects.csv and explain.jsonl. They are generated line by line, because a
-// table can exceed the maximum length of a string.
+// The texts of rejects.csv and explain.jsonl. They are generated line by line, because they can exceed the maximum
+// length of a string.
 
 import type { FieldDecision } from '../../data/outcome/decide.js';
 import { compareValues } from '../../data/resolve/claims.js';
@@ -12,23 +12,6 @@ import { csvLine, neutralise } from './formats.js';
 
 type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];
-
-/**
- * Generates `reconciled.csv`: a header with the schema's field names, then the rows in key order. Both an
- * undecided and an absent value are written as an empty cell; breaks.csv tells them apart.
- */
-export function* reconciledCsv(
-  schema: Schema,
-  rows: readonly Row[],
-  style: CellStyle = { isNeutral: false },
-): Generator<string> {
-  yield csvLine(schema.fields.map(({ name }) => name));
-  for (const { values } of [...rows].sort((a, b) => compareKeys(schema, a, b)))
-    yield lineOf(
-      schema.fields.map((field, f) => formatValue(field, values[f] ?? null)),
-      style,
-    );
-}
 
 /** The treatment of cells that a spreadsheet would run as formulas. */
 export interface CellStyle {

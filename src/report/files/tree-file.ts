@@ -16,7 +16,8 @@ import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { inputError } from '../../system/errors.js';
 import { readInput, readJsonText } from '../../system/input.js';
 import { jsonText, neutralise } from './formats.js';
-import { type CellStyle, compareKeys, reconciledCsv } from './result-texts.js';
+import { type CellStyle, compareKeys } from './result-texts.js';
+import { reconciledCsv } from './table-csv.js';
 
 /** The names of the files that accompany reconciled.csv. */
 export const TREE_FILE = 'tree.json';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/index.js';
-import { reconciledCsv } from '../../../src/report/files/result-texts.js';
+import { reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { readResult, treeJson } from '../../../src/report/files/tree-file.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';

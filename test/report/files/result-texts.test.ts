@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { csvLine, joinedNames, neutralise } from '../../../src/report/files/formats.js';
-import { contestedFields, explainJsonl, reconciledCsv } from '../../../src/report/files/result-texts.js';
+import { contestedFields, explainJsonl } from '../../../src/report/files/result-texts.js';
 import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 
 const schema = defineSchema({
@@ -17,7 +17,6 @@ const schema = defineSchema({
   },
 });
 const text = (pieces: Iterable<string>): string => [...pieces].join('');
-const keyDigest = new Uint8Array(32);
 
 describe('a line of CSV', () => {
   it('quotes commas, quotes, line ends and outer space, and nothing else', () => {
@@ -70,26 +69,6 @@ describe('a cell of CSV', () => {
           expect(joinedNames(some)).not.toBe(joinedNames(others));
       }),
     );
-  });
-});
-
-describe('reconciled.csv', () => {
-  it('has the schema’s fields in its order and rows by the value of their key', () => {
-    const rows = [
-      { keyDigest, values: ['Ten, Inc', 10n, 1250n] },
-      { keyDigest, values: [null, 9n, -5n] },
-      { keyDigest, values: ['Minus', -1n, undefined] },
-    ];
-    expect(text(reconciledCsv(schema, rows))).toBe(
-      'name,id,balance\nMinus,-1,\n,9,-0.05\n"Ten, Inc",10,12.50\n',
-    );
-    expect(rows[0]!.values[1]).toBe(10n);
-  });
-
-  it('has what the banks hold, as it is, unless it is to be harmless in a spreadsheet', () => {
-    const rows = [{ keyDigest, values: ['=1+1', 1n, -5n] }];
-    expect(text(reconciledCsv(schema, rows))).toContain('\n=1+1,1,-0.05\n');
-    expect(text(reconciledCsv(schema, rows, { isNeutral: true }))).toContain("\n'=1+1,1,-0.05\n");
   });
 });
 
