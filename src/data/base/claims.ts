@@ -1,8 +1,16 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Dataset } from '../records/dataset.js';
-import { keyDigest } from '../records/record.js';
-import { DIGEST, entryAt } from '../records/record-store.js';
-import type { Base } from './base.js';
+/**
+ * A bank's own table is a base and its claims against it; nothing else is stored. This file makes claims from a
+ * whole dataset, changes them, and moves them to a later base.
+ */
+
+import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { type Dataset, expectPlain } from '../records/dataset.js';
+import { searchKey } from '../records/key-order.js';
+import { keyDigestAt, mergeRecords } from '../records/merge.js';
+import { decodeRecord, keyDigest } from '../records/record.js';
+import { RecordStore } from '../records/record-store.js';
+import type { Schema } from '../schema/schema.js';
+import type { Base, BaseRow } from './base.js';
 
 /**
  * A bank's table, stated as its differences from a base. For every key without a claim, the bank holds the base's
@@ -16,24 +24,206 @@ export interface Claims {
   readonly removed: Uint32Array;
 }
 
-/** Compares a whole dataset with a base. The time is proportional to both. */
-export function claimsOf(base: Base, dataset: Dataset): Claims {
-  if (base.summary.rows === 0) return { base, records: dataset, removed: new Uint32Array(0) };
-  const isHeld = new Uint8Array(base.summary.leaves);
-  const claimed = dataset.rows.filter((row) => {
-    const held = base.find(plainKeyDigestAt(dataset, row));
-    if (!held) return true;
-    isHeld[held.number] = 1;
-    return !equalBytes(held.bytes, dataset.store.bytes(row));
-  });
-  const removed: number[] = [];
-  for (const { number } of base.rows()) if (isHeld[number] === 0) removed.push(number);
-  return { base, records: dataset.subset(claimed), removed: Uint32Array.from(removed) };
+/** The new state of one key in a bank's table. */
+export interface RecordChange {
+  /** The plain digest of the key, 32 bytes. */
+  readonly keyDigest: Uint8Array;
+  /** The record's canonical bytes, or null if the bank lacks the key. */
+  readonly bytes: Uint8Array | null;
 }
 
-/** Returns the plain digest of the key in a row of a dataset's storage, whether or not it has OPRF outputs. */
-function plainKeyDigestAt({ schema, store, oprf }: Dataset, row: number): Uint8Array {
-  if (oprf) return keyDigest(schema, entryAt(schema, store, row).values);
-  const { first, keyDigests } = store.digestsAround(row);
-  return keyDigests.slice(DIGEST * (row - first), DIGEST * (row - first + 1));
+/** The number of records that a comparison looks up between two pauses. */
+const ROWS_PER_STEP = 8192;
+
+/** Returns the number of records in the table that the claims describe. It looks up every claimed key. */
+export function tableSize({ base, records, removed }: Claims): number {
+  if (base.summary.rows === 0) return records.size;
+  const added = records.rows.filter((row) => !base.find(plainKeyDigestAt(records, row)));
+  return base.summary.rows - removed.length + added.length;
 }
+
+/** Compares a whole dataset with a base. The time is proportional to both. */
+export function claimsOf(base: Base, dataset: Dataset): Claims {
+  return finish(claimsInSteps(base, dataset));
+}
+
+/** Computes {@link claimsOf}, and yields now and then so that a host can do other work. */
+export function* claimsInSteps(base: Base, dataset: Dataset): Generator<void, Claims> {
+  if (base.summary.rows === 0) return { base, records: dataset, removed: new Uint32Array(0) };
+  const { differing, isMatched, matched } = yield* compare(base, dataset);
+  const removed: number[] = [];
+  for (let number = 1; matched + removed.length < base.summary.rows && number < isMatched.length; number++) {
+    if (isMatched[number] === 0 && base.row(number)) removed.push(number);
+    if (number % ROWS_PER_STEP === 0) yield;
+  }
+  // A few claims must not keep the storage of the whole dataset alive.
+  const records = dataset.oprf ? differing : mergeRecords(differing, new RecordStore(dataset.schema));
+  return { base, records, removed: Uint32Array.from(removed) };
+}
+
+/**
+ * Returns the claims that describe the same table against another base. A row that the other banks have changed
+ * becomes a claim to the old record, so that having no claim is never a vote that the bank did not cast. The time
+ * is proportional to the claims and to the differences between the bases.
+ *
+ * @throws `DATASET_NOT_PLAIN` if the claims have OPRF outputs
+ */
+export function rebase(claims: Claims, next: Base): Claims {
+  const { base, records } = claims;
+  const { schema, store, rows } = expectPlain(records);
+  if (equalBytes(base.summary.root, next.summary.root))
+    return base === next ? claims : { ...claims, base: next };
+  const { differing, isMatched, matched } = finish(compare(next, records));
+  // This is the usual end of a first epoch, in which every row of the new base would be a difference.
+  if (base.summary.rows === 0 && matched === next.summary.rows)
+    return {
+      base: next,
+      records: mergeRecords(differing, new RecordStore(schema)),
+      removed: new Uint32Array(0),
+    };
+
+  const added = new RecordStore(schema);
+  const stillRemoved = new Set(claims.removed);
+  const removed: number[] = [];
+  if (base.summary.rows === 0) {
+    for (let number = 1; number < isMatched.length; number++)
+      if (isMatched[number] === 0 && next.row(number)) removed.push(number);
+  } else
+    for (const { before, after } of next.differencesFrom(base)) {
+      const held = before && !stillRemoved.delete(before.number) ? before : null;
+      if (after && isMatched[after.number] === 1) continue;
+      if (!held) {
+        if (after) removed.push(after.number);
+      } else if (!after || !equalBytes(held.bytes, after.bytes)) {
+        const key = plainKeyDigestOf(base, held);
+        if (after || searchKey(store, rows, key) < 0) added.add(held.bytes, key);
+      }
+    }
+  // An unchanged row may have another number, if the table was numbered again in between.
+  for (const number of stillRemoved)
+    removed.push(next.find(plainKeyDigestOf(base, base.row(number)!))!.number);
+  return { base: next, records: mergeRecords(differing, added), removed: Uint32Array.from(removed).sort() };
+}
+
+/**
+ * Returns the claims after these changes to the bank's table. The last change of a key holds, and removing a key
+ * that the bank lacks does nothing. The time is proportional to the claims and the changes.
+ *
+ * @throws `DATASET_NOT_PLAIN` if the claims have OPRF outputs
+ */
+export function changeClaims(claims: Claims, changes: readonly RecordChange[]): Claims {
+  if (changes.length === 0) return claims;
+  const { base, records } = claims;
+  const { schema, store, rows } = expectPlain(records);
+  const isReplaced = new Uint8Array(rows.length);
+  const added = new RecordStore(schema);
+  const removed = new Set(claims.removed);
+  // The sort is stable, and lets a storage on disk be read in order.
+  const sorted = changes.toSorted((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+  for (const [i, { keyDigest: key, bytes }] of sorted.entries()) {
+    if (i + 1 < sorted.length && equalBytes(key, sorted[i + 1]!.keyDigest)) continue;
+    const position = searchKey(store, rows, key);
+    if (position >= 0) isReplaced[position] = 1;
+    const row = base.find(key);
+    if (row && bytes) removed.delete(row.number);
+    else if (row) removed.add(row.number);
+    if (bytes && !(row && equalBytes(row.bytes, bytes))) added.add(bytes, key);
+  }
+  const kept = records.subset(rows.filter((_, position) => isReplaced[position] === 0));
+  return { base, records: mergeRecords(kept, added), removed: Uint32Array.from(removed).sort() };
+}
+
+/** Returns the canonical bytes that the bank holds for a plain key digest, or null if it lacks the key. */
+export function heldRecord({ base, records, removed }: Claims, key: Uint8Array): Uint8Array | null {
+  const position = searchKey(records.store, records.rows, key);
+  if (position >= 0) return records.store.bytes(records.rows[position]!);
+  const row = base.find(key);
+  return row && !hasNumber(removed, row.number) ? row.bytes : null;
+}
+
+/** Yields the plain digest of each key on which two tables differ. Both must be plain claims against one base. */
+export function* differingKeys(a: Claims, b: Claims): Generator<Uint8Array> {
+  const { base } = a;
+  for (const [one, other] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    const { store, rows } = one.records;
+    for (const row of rows) {
+      const key = keyDigestAt(store, row);
+      const position = searchKey(other.records.store, other.records.rows, key);
+      if (position < 0) yield key;
+      else if (
+        one === a &&
+        !equalBytes(store.bytes(row), other.records.store.bytes(other.records.rows[position]!))
+      )
+        yield key;
+    }
+    for (const number of one.removed) {
+      if (hasNumber(other.removed, number)) continue;
+      const key = plainKeyDigestOf(base, base.row(number)!);
+      if (searchKey(other.records.store, other.records.rows, key) < 0) yield key;
+    }
+  }
+}
+
+/** The result of looking up the records of a dataset in a base. */
+interface Comparison {
+  /** The records whose key the base lacks or has with another record. */
+  readonly differing: Dataset;
+  /** For each row number of the base, 1 if the dataset has that row's key. */
+  readonly isMatched: Uint8Array;
+  /** The number of such rows. */
+  readonly matched: number;
+}
+
+function* compare(base: Base, dataset: Dataset): Generator<void, Comparison> {
+  const { store, rows } = dataset;
+  const isMatched = new Uint8Array(base.summary.leaves);
+  if (base.summary.rows === 0) return { differing: dataset, isMatched, matched: 0 };
+  const differing = new Uint32Array(rows.length);
+  let count = 0;
+  let matched = 0;
+  for (let position = 0; position < rows.length; position++) {
+    const row = rows[position]!;
+    const held = base.find(plainKeyDigestAt(dataset, row));
+    if (held) {
+      isMatched[held.number] = 1;
+      matched++;
+    }
+    if (!held || !equalBytes(held.bytes, store.bytes(row))) differing[count++] = row;
+    if ((position + 1) % ROWS_PER_STEP === 0) yield;
+  }
+  return { differing: dataset.subset(differing.slice(0, count)), isMatched, matched };
+}
+
+/** Runs a computation to its end without pausing. */
+function finish<T>(steps: Generator<void, T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/** Returns whether an ascending list has a number. */
+function hasNumber(numbers: Uint32Array, number: number): boolean {
+  let low = 0;
+  let high = numbers.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (numbers[middle]! < number) low = middle + 1;
+    else high = middle;
+  }
+  return numbers[low] === number;
+}
+
+const plainKeyDigest = (schema: Schema, bytes: Uint8Array): Uint8Array =>
+  keyDigest(schema, decodeRecord(schema, bytes));
+
+/** Returns the plain digest of the key of a base's row, under either profile. */
+const plainKeyDigestOf = ({ format }: Base, row: BaseRow): Uint8Array =>
+  format.oprf ? plainKeyDigest(format.schema, row.bytes) : row.keyDigest;
+
+/** Returns the plain digest of the key in a row of a dataset's storage, whether or not it has OPRF outputs. */
+const plainKeyDigestAt = ({ schema, store, oprf }: Dataset, row: number): Uint8Array =>
+  oprf ? plainKeyDigest(schema, store.bytes(row)) : keyDigestAt(store, row);

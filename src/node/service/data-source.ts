@@ -10,8 +10,8 @@ import { inputError } from '../../system/errors.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
 import type { NodeConfig } from './config.js';
 
-/** A bank's records for an epoch, with the diagnostics from reading them. */
-export interface EpochRecords {
+/** A bank's whole table, with the diagnostics from reading it. */
+export interface WholeRecords {
   readonly dataset: Dataset;
   readonly notices: readonly string[];
   /** The number of bad rows that were skipped. */
@@ -106,7 +106,7 @@ export async function readRecords(
   manifest: Manifest,
   epoch: number,
   onBadRow?: BadRowHandler,
-): Promise<EpochRecords> {
+): Promise<WholeRecords> {
   const { schema } = manifest;
   const { table, expiresAt, isCurrent, expectUnchanged } = locateExport(settings, schema, epoch);
   const readings = await readTableFiles(schema, [table], () => {}, settings.cacheFolder);

@@ -2,6 +2,8 @@
 
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Base } from '../../data/base/base.js';
+import { type Claims, claimsOf } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -9,7 +11,7 @@ import { expectProvable } from '../../protocol/statistics/rows.js';
 import { usageError } from '../../system/errors.js';
 import { bankError } from './bank-error.js';
 import type { NodeConfig } from './config.js';
-import { type EpochRecords, readRecords } from './data-source.js';
+import { readRecords, type WholeRecords } from './data-source.js';
 
 /**
  * The argument of the `records` function of {@link openBank}.
@@ -55,6 +57,14 @@ export function expectSchema(schema: Schema | undefined, manifest: Manifest, epo
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
 const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Date.now());
 
+/** A bank's records for an epoch, with the diagnostics from reading them. */
+export interface EpochRecords extends WholeRecords {
+  /** The bank's table, as plain claims against the epoch's base. */
+  readonly claims: Claims;
+  /** The number of records in the whole table. */
+  readonly size: number;
+}
+
 /** The parts of the service that a reader uses. */
 interface ReaderDependencies {
   readonly config: NodeConfig;
@@ -77,7 +87,7 @@ export class RecordReader {
    * Reads the records for a run. Resolves with null as soon as the read is aborted, even if it never ends.
    * @throws `RECORDS_FAILED`, `SCHEMA_MISMATCH`, or the errors of `readRecords`
    */
-  async read(epoch: number, run: number): Promise<EpochRecords | null> {
+  async read(epoch: number, run: number, base?: Base): Promise<EpochRecords | null> {
     this.abort('a later read replaces it');
     const controller = new AbortController();
     const { signal } = controller;
@@ -88,7 +98,10 @@ export class RecordReader {
       ? this.#call(records, { epoch, run: timeOf(run), signal })
       : this.#readExport(epoch, run, signal);
     try {
-      return await Promise.race([aborted, reading]);
+      const read = await Promise.race([aborted, reading]);
+      if (!read) return null;
+      const claims = (base && claimsOf(base, read.dataset))!;
+      return { ...read, claims, size: read.dataset.size };
     } finally {
       if (this.#controller === controller) this.#controller = null;
     }
@@ -98,12 +111,15 @@ export class RecordReader {
    * Reads the records ahead of an epoch. Resolves with null if that fails. A failure of the program's function is
    * reported, whereas an export need not exist yet.
    */
-  readAhead(epoch: number, run: number): Promise<EpochRecords | null> {
-    return this.read(epoch, run).catch((error) => {
+  readAhead(epoch: number, run: number, base?: Base): Promise<EpochRecords | null> {
+    return this.read(epoch, run, base).catch((error) => {
       if (this.dependencies.records) this.dependencies.report(error);
       return null;
     });
   }
+
+  /** Moves the table that is kept between reads to the base of the next epoch. Call it right after a seal. */
+  rebase(_base: Base): void {}
 
   /** Aborts the running read, if there is one. */
   abort(reason: string): void {
@@ -117,7 +133,7 @@ export class RecordReader {
     await this.#exportRead;
   }
 
-  #readExport(epoch: number, due: number, signal: AbortSignal): Promise<EpochRecords | null> {
+  #readExport(epoch: number, due: number, signal: AbortSignal): Promise<WholeRecords | null> {
     const { config } = this.dependencies;
     // The name `books` is part of the on-disk format.
     const options = { ...config, cacheFolder: join(config.directory, 'books'), due };
@@ -129,7 +145,7 @@ export class RecordReader {
     return reading;
   }
 
-  #call(records: RecordsFunction, request: RecordsRequest): Promise<EpochRecords> {
+  #call(records: RecordsFunction, request: RecordsRequest): Promise<WholeRecords> {
     return callRecords(records, request, this.manifest, async (rows) => {
       const dataset = await this.#datasetOf(rows, request.signal);
       expectProvable(this.manifest, dataset);
