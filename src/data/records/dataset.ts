@@ -275,6 +275,11 @@ export class Dataset<S extends Schema = any> {
     return new Dataset(schema, store, rows);
   }
 
+  /** @internal Wraps some rows of a store, which must be in key-digest order and have unique keys. */
+  static ofRows(schema: Schema, store: RecordStorage, rows: Uint32Array): Dataset {
+    return new Dataset(schema, store, rows);
+  }
+
   /** @internal Wraps rows whose digests are OPRF outputs, sorted by those outputs. */
   static withOprfOutputs(store: RecordStorage, rows: Uint32Array, tagging: OprfOrigin): Dataset {
     return new Dataset(tagging.plain.schema, store, rows, tagging);

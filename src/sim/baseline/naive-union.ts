@@ -1,4 +1,4 @@
-import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 
@@ -12,8 +12,6 @@ export interface UnionResult {
 
 interface Version {
   readonly entry: Entry;
-  /** The record's digest, hex. */
-  readonly name: string;
   support: number;
 }
 
@@ -40,38 +38,41 @@ export class NaiveUnion {
 
 function unite(datasets: readonly Dataset[]): UnionResult {
   const absenceVotes = datasets[0]?.schema.absence === 'vote';
-  const records: [string, Entry][] = [];
-  for (const [key, versions] of versionsByKey(datasets)) {
+  const records: Entry[] = [];
+  for (const versions of versionsOfEachKey(datasets)) {
     const best = versions.reduce((a, b) => (outranks(b, a) ? b : a));
     const lacking = datasets.length - versions.reduce((sum, version) => sum + version.support, 0);
-    if (!absenceVotes || best.support >= lacking) records.push([key, best.entry]);
+    if (!absenceVotes || best.support >= lacking) records.push(best.entry);
   }
-  records.sort(([a], [b]) => (a < b ? -1 : 1));
-  const digests = new Uint8Array(32 * records.length);
-  for (const [i, [, entry]] of records.entries()) digests.set(entry.digest, 32 * i);
-  return {
-    digest: hash('simulation', utf8('naive-union'), digests),
-    records: records.map(([, entry]) => entry),
-  };
+  const digests = joinBytes(records.map(({ digest }) => digest));
+  return { digest: hash('simulation', utf8('naive-union'), digests), records };
 }
 
-function versionsByKey(datasets: readonly Dataset[]): Map<string, Version[]> {
-  const byKey = new Map<string, Version[]>();
-  // Simulated banks share most entries, so each entry is converted to hex only once.
-  const names = new Map<Entry, readonly [key: string, name: string]>();
-  for (const { entries } of datasets) {
-    for (const entry of entries) {
-      const [key, name] = names.get(entry) ?? [toHex(entry.keyDigest), toHex(entry.digest)];
-      if (!names.has(entry)) names.set(entry, [key, name]);
-      const versions = byKey.get(key);
-      const same = versions?.find((version) => version.name === name);
-      if (same) same.support++;
-      else if (versions) versions.push({ entry, name, support: 1 });
-      else byKey.set(key, [{ entry, name, support: 1 }]);
+/** Merges the sorted datasets. Simulated banks share most entries, which then need no comparison of their bytes. */
+function* versionsOfEachKey(datasets: readonly Dataset[]): Generator<Version[]> {
+  const cursors = datasets.map(({ entries }) => ({ entries, position: 0 }));
+  for (;;) {
+    let least: Entry | undefined;
+    for (const { entries, position } of cursors) {
+      const entry = entries[position];
+      if (!entry || entry === least) continue;
+      if (!least || compareBytes(entry.keyDigest, least.keyDigest) < 0) least = entry;
     }
+    if (!least) return;
+    const versions: Version[] = [];
+    for (const cursor of cursors) {
+      const entry = cursor.entries[cursor.position];
+      if (!entry || (entry !== least && !equalBytes(entry.keyDigest, least.keyDigest))) continue;
+      cursor.position++;
+      const same = versions.find(
+        (each) => each.entry === entry || equalBytes(each.entry.digest, entry.digest),
+      );
+      if (same) same.support++;
+      else versions.push({ entry, support: 1 });
+    }
+    yield versions;
   }
-  return byKey;
 }
 
 const outranks = (a: Version, b: Version): boolean =>
-  a.support > b.support || (a.support === b.support && a.name < b.name);
+  a.support > b.support || (a.support === b.support && compareBytes(a.entry.digest, b.entry.digest) < 0);

@@ -9,6 +9,7 @@ import {
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
+import { shareRecords } from '../datasets/share-records.js';
 import {
   booleanOption,
   NETWORK_OPTIONS,
@@ -49,9 +50,13 @@ export async function planDatasetsRun(options: DatasetsRunOptions): Promise<RunO
   }
   if (adversaries.size === banks.length) optionError('adversaries', 'leaves no honest bank');
   const assignments = [...adversaries].map(([bank, { name }]) => `${banks[bank]!.id}=${name}`);
+  const datasets = shareRecords(
+    setup.schema,
+    banks.map(({ dataset }) => dataset),
+  );
   return {
     ...setup,
-    epochs: [banks],
+    epochs: [banks.map((bank, i) => ({ ...bank, dataset: datasets[i]! }))],
     truths: [null],
     adversaries,
     network: networkOf(options, banks.length),

@@ -17,12 +17,11 @@ export const falsify = defineAdversary({
   name: 'falsify',
   description: 'alters 5% of its records, then follows the protocol',
   records: (dataset, { random }) =>
-    Dataset.fromRecords(
-      dataset.schema,
-      dataset.entries.map(({ values }) =>
-        random.next() < FALSIFIED_SHARE ? falsifyRecord(dataset.schema, values, random) : values,
+    dataset.update({
+      records: dataset.entries.flatMap(({ values }) =>
+        random.next() < FALSIFIED_SHARE ? [falsifyRecord(dataset.schema, values, random)] : [],
       ),
-    ),
+    }),
 });
 
 export const collude = defineAdversary({
