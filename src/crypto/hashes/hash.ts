@@ -78,6 +78,15 @@ export const HASH_DOMAINS = [
   'result-salt',
   /** A leaf of the result tree: its salt and content. */
   'result-leaf',
+  /**
+   * The secret of a base. Two parts: the digest of its changes so far, and their next bytes. Four: the epoch's salt,
+   * the previous base's secret and root, and that digest. One: the secret, which gives the key of the leaves' salts.
+   */
+  'base-secret',
+  /** The row in a leaf of a base, as one part: salt, state, key digest and record. */
+  'base-row',
+  /** The gap after a leaf of a base, as one part: salt, key digest and next key digest. */
+  'base-gap',
   /** A proposed manifest, before its seed shares are opened. */
   'proposal',
   /**

@@ -9,6 +9,7 @@
  */
 
 import type { WireRecordFormat } from '../oprf/wire-record.js';
+import type { GapOpening, RowOpening } from './opening.js';
 
 /** The public description of a base, which a seal states. */
 export interface BaseSummary {
@@ -82,6 +83,23 @@ export interface Base {
   row(number: number): BaseRow | null;
   /** Returns the row of a key, given the plain digest of that key under either profile. */
   find(plainKeyDigest: Uint8Array): BaseRow | null;
+  /** Returns the row with this `keyDigest`, which under the `private` profile is an OPRF output. */
+  findByDigest(keyDigest: Uint8Array): BaseRow | null;
+  /** Returns the proof that a row is in this base, or null if the number names no row or a suspended one. */
+  openRow(number: number): RowOpening | null;
+  /** Returns the proof that no row has this `keyDigest`, or null if one has, even a suspended one. */
+  openGap(keyDigest: Uint8Array): GapOpening | null;
+  /**
+   * Returns the concatenated hashes of up to `count` subtrees of one height (0 to 32), starting at index `from`.
+   * Subtree i covers those of the leaves from i·2^height to (i + 1)·2^height − 1 that exist. Subtrees without
+   * leaves are left out. `rootOfLeaves` of the subtrees under a node gives that node's hash.
+   */
+  subtreeHashes(height: number, from: number, count: number): Uint8Array;
+  /**
+   * Returns up to `count` encoded leaves, starting at number `from`, for another bank's {@link BaseReceiver}. They
+   * contain records and salts, and leaf 0 contains the base's secret. `hashEncodedLeaves` gives their hashes.
+   */
+  encodedLeaves(from: number, count: number): Uint8Array[];
   /** Yields all rows in order of their numbers, reading the storage sequentially. */
   rows(): Iterable<BaseRow>;
   /**
@@ -96,12 +114,33 @@ export interface Base {
   apply(changes: ChangeSet): Base;
 }
 
+/** Builds a base from the leaves in which it differs from one that the store has. */
+export interface BaseReceiver {
+  /**
+   * Stores consecutive encoded leaves, starting at number `from`. Calls may come in any order, and a later leaf
+   * replaces an earlier one. The caller has verified them against the root, with `hashEncodedLeaves`.
+   */
+  add(from: number, leaves: readonly Uint8Array[]): void;
+  /**
+   * Takes all other leaves from the starting base, and stores the result durably. Returns null, and stores
+   * nothing, unless the result has the expected summary. Either way the receiver is used up.
+   */
+  finish(): Base | null;
+}
+
 /** The bases that a bank holds under one manifest, in memory or on disk. */
 export interface BaseStore {
   /** The base without rows. */
   readonly empty: Base;
+  /** The base that was stored last, or the empty one. It is the best start for receiving another. */
+  readonly latest: Base;
   /** Returns the base with this root, or null if the store lacks it. */
   get(root: Uint8Array): Base | null;
+  /**
+   * Begins to receive the base with this summary. `startingFrom` is a base of this store, possibly the empty one,
+   * and must not be pruned meanwhile. A store has one receiver at a time, so this call ends any earlier one.
+   */
+  receive(summary: BaseSummary, startingFrom: Base): BaseReceiver;
   /** Deletes the bases that were stored before the one with this root. */
   pruneBefore(root: Uint8Array): void;
 }

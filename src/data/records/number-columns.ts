@@ -16,11 +16,23 @@ export function forEachNumber(
   fields: readonly number[],
   visit: (which: number, value: bigint) => void,
 ): void {
-  const walked = schema.fields.slice(0, (fields.at(-1) ?? -1) + 1);
-  const wanted = walked.map((_, position) => fields.indexOf(position));
+  const read = numberReader(schema, fields, visit);
   const record = new Uint8Array(MAX_RECORD_BYTES);
   for (const row of rows) {
     store.write(row, record, 0);
+    read(record);
+  }
+}
+
+/** Returns a function that does the work of {@link forEachNumber} for the canonical bytes of one valid record. */
+export function numberReader(
+  schema: Dataset['schema'],
+  fields: readonly number[],
+  visit: (which: number, value: bigint) => void,
+): (record: Uint8Array) => void {
+  const walked = schema.fields.slice(0, (fields.at(-1) ?? -1) + 1);
+  const wanted = walked.map((_, position) => fields.indexOf(position));
+  return (record) => {
     let at = 0;
     for (let position = 0; position < walked.length; position++) {
       const field = walked[position]!;
@@ -31,7 +43,7 @@ export function forEachNumber(
         visit(which, smallInteger(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end))));
       at = end;
     }
-  }
+  };
 }
 
 /** Returns the end offset of the encoded value that starts at `at`. See `encodeRecord` for the format. */

@@ -5,7 +5,7 @@ import { type Field, MAX_FIELDS, MAX_NAME_BYTES } from '../schema/field.js';
 import { integerCodec } from '../schema/integer.js';
 import type { Schema } from '../schema/schema.js';
 import type { Dataset } from './dataset.js';
-import { forEachNumber } from './number-columns.js';
+import { forEachNumber, numberReader } from './number-columns.js';
 
 /**
  * The reason why statistics could not be converted to or from scalars. The numbers may be secret, so errors
@@ -43,17 +43,31 @@ export const statisticsFields = ({ fields, key }: Schema): Field[] =>
  * sum of squares is below 2^224.
  */
 export function columnStatistics(dataset: Dataset): bigint[] {
-  const { schema } = dataset;
-  const fields = statisticsFields(schema).map((field) => schema.fields.indexOf(field));
+  const fields = statisticsColumns(dataset.schema);
   const figures = new Array<bigint>(FIGURES * fields.length).fill(0n);
-  forEachNumber(dataset, fields, (which, value) => {
+  forEachNumber(dataset, fields, tally(figures, 1n));
+  return figures;
+}
+
+/** Returns a function that adds one record's canonical bytes to `figures`, or subtracts them if `sign` is −1. */
+export const statisticsUpdater = (
+  schema: Schema,
+  figures: bigint[],
+  sign: 1n | -1n,
+): ((record: Uint8Array) => void) => numberReader(schema, statisticsColumns(schema), tally(figures, sign));
+
+const statisticsColumns = (schema: Schema): number[] =>
+  statisticsFields(schema).map((field) => schema.fields.indexOf(field));
+
+function tally(figures: bigint[], sign: 1n | -1n): (which: number, value: bigint) => void {
+  return (which, value) => {
     if (value >= BOUND || value <= -BOUND) return;
     const at = FIGURES * which;
-    figures[at]!++;
-    figures[at + 1]! += value;
-    figures[at + 2]! += value * value;
-  });
-  return figures;
+    const signed = sign === 1n ? value : -value;
+    figures[at]! += sign;
+    figures[at + 1]! += signed;
+    figures[at + 2]! += signed * value;
+  };
 }
 
 /**

@@ -1,0 +1,224 @@
+/** The store of bases over any {@link PageStore}. Each base is one version of a table's pages, named by its root. */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import {
+  bytes,
+  decode,
+  encode,
+  fixed,
+  list,
+  nullable,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
+import type { WireRecordFormat } from '../oprf/wire-record.js';
+import { integerCodec } from '../schema/integer.js';
+import { nextSecret, saltKeyOf, writeChanges, writeSentinel } from './apply-changes.js';
+import type { Base, BaseReceiver, BaseStore, BaseSummary, ChangeSet } from './base.js';
+import { BaseWriter } from './base-writer.js';
+import { type BaseState, BLOCK_LEAVES } from './layout.js';
+import { MAX_LEAF_BYTES } from './leaf.js';
+import { MemoryPageStore, type PageStore } from './page-store.js';
+import { StoredBase } from './stored-base.js';
+import { STAGING, type Version, Versions } from './versions.js';
+
+const MAX_LEAVES = 2 ** 32 - 1;
+
+const stateCodec = struct<BaseState>({
+  root: fixed(HASH_LENGTH),
+  leaves: varint,
+  rows: varint,
+  secret: fixed(HASH_LENGTH),
+  buckets: varint,
+  statistics: list(integerCodec, MAX_LEAVES),
+  lengths: list(struct({ length: varint, count: varint }), MAX_LEAVES),
+  suspended: list(varint, MAX_LEAVES),
+});
+
+/** The received leaves of one block, with null for those that the starting base supplies. */
+const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
+
+function damaged(): never {
+  throw new Error('The store of bases is damaged.');
+}
+
+const decodeState = (description: Uint8Array): BaseState =>
+  unlessRefused(() => decode(stateCodec, description)) ?? damaged();
+
+/** Aborts the transaction of a received base that is not the expected one. */
+class WrongBase extends Error {}
+
+/** A {@link BaseStore} over pages. */
+export class PagedBaseStore implements BaseStore {
+  readonly #format: WireRecordFormat;
+  readonly #pages: PageStore;
+  readonly #versions: Versions;
+  /** The most recently opened bases, by version. */
+  readonly #open = new Map<number, StoredBase>();
+  #empty: StoredBase | undefined;
+  #receiver: BaseReceiver | null = null;
+
+  constructor({ schema, oprf }: WireRecordFormat, pages: PageStore) {
+    this.#format = { schema, oprf };
+    this.#pages = pages;
+    this.#versions = new Versions(pages);
+  }
+
+  /** The empty base has pages of its own in memory, so that a store that is only read needs no write. */
+  get empty(): Base {
+    if (this.#empty) return this.#empty;
+    const versions = new Versions(new MemoryPageStore());
+    const version = versions.begin(null);
+    const writer = new BaseWriter(this.#format, versions, version, null, null);
+    writeSentinel(writer, new Uint8Array(HASH_LENGTH));
+    this.#empty = this.#baseOf(versions, version, writer.finish());
+    return this.#empty;
+  }
+
+  get latest(): Base {
+    return this.#numbered(this.#versions.last) ?? this.empty;
+  }
+
+  get(root: Uint8Array): Base | null {
+    return equalBytes(root, this.empty.summary.root) ? this.empty : this.#named(rootName(root));
+  }
+
+  receive(summary: BaseSummary, startingFrom: Base): BaseReceiver {
+    const parent = this.get(startingFrom.summary.root);
+    if (!(parent instanceof StoredBase)) throw new Error('The starting base is not in this store.');
+    const pages = this.#pages;
+    const whileCurrent = <T>(write: () => T): T => {
+      if (this.#receiver !== receiver) throw new Error('This receiver of a base has ended.');
+      return write();
+    };
+    const receiver: BaseReceiver = {
+      add: (from, leaves) => whileCurrent(() => pages.transaction(() => this.#stage(from, leaves))),
+      finish: () => whileCurrent(() => this.#finishReceiving(summary, parent)),
+    };
+    pages.transaction(() => pages.clear(STAGING));
+    this.#receiver = receiver;
+    return receiver;
+  }
+
+  pruneBefore(root: Uint8Array): void {
+    const kept = this.#pages.lookUp(rootName(root));
+    if (kept === null) return;
+    const forget = (description: Uint8Array): void => {
+      for (const name of namesOf(decodeState(description))) this.#pages.setName(name, null);
+    };
+    this.#pages.transaction(() => this.#versions.pruneBefore(kept, forget));
+    for (const number of this.#open.keys()) if (number < kept) this.#open.delete(number);
+  }
+
+  #apply(parent: StoredBase, changes: ChangeSet): Base {
+    const secret = nextSecret(parent.state, changes);
+    return (
+      this.#named(secretName(secret)) ??
+      this.#write(parent, saltKeyOf(secret), (writer) => {
+        writeSentinel(writer, secret);
+        writeChanges(this.#format, writer, changes, parent.suspended);
+        return writer.finish();
+      })
+    );
+  }
+
+  #stage(from: number, leaves: readonly Uint8Array[]): void {
+    const end = from + leaves.length;
+    for (let first = from - (from % BLOCK_LEAVES); first < end; first += BLOCK_LEAVES) {
+      const staged = this.#staged(first / BLOCK_LEAVES);
+      const block = Array.from(
+        { length: BLOCK_LEAVES },
+        (_, slot) => leaves[first + slot - from] ?? staged[slot] ?? null,
+      );
+      this.#pages.put(STAGING, first / BLOCK_LEAVES, encode(stagedCodec, block));
+    }
+  }
+
+  #staged(block: number): (Uint8Array | null)[] {
+    const page = this.#pages.get(STAGING, block);
+    return page ? (unlessRefused(() => decode(stagedCodec, page)) ?? damaged()) : [];
+  }
+
+  #finishReceiving(summary: BaseSummary, parent: StoredBase): Base | null {
+    this.#receiver = null;
+    const isExpected = ({ root, leaves, rows }: BaseSummary): boolean =>
+      equalBytes(root, summary.root) && leaves === summary.leaves && rows === summary.rows;
+    const build = (writer: BaseWriter): BaseState => {
+      writer.truncate(Math.max(1, summary.leaves));
+      for (const block of this.#pages.keys(STAGING)) {
+        for (const [slot, leaf] of this.#staged(block).entries()) {
+          const number = block * BLOCK_LEAVES + slot;
+          if (number > writer.leaves && leaf) throw new WrongBase();
+          if (leaf) writer.set(number, leaf);
+        }
+        // The new blocks reuse the room of the staged ones.
+        this.#pages.delete(STAGING, block);
+      }
+      const state = writer.leaves > 0 ? writer.finish() : null;
+      if (!state || !isExpected(state)) throw new WrongBase();
+      return state;
+    };
+    try {
+      const base = this.get(summary.root) ?? this.#write(parent, null, build);
+      return isExpected(base.summary) ? base : null;
+    } catch (error) {
+      if (error instanceof WrongBase) return null;
+      throw error;
+    } finally {
+      this.#pages.transaction(() => this.#pages.clear(STAGING));
+    }
+  }
+
+  /** Stores a base in one transaction. One that descends from the empty base begins a new table. */
+  #write(parent: StoredBase, saltKey: Uint8Array | null, build: (writer: BaseWriter) => BaseState): Base {
+    const from = parent === this.#empty ? null : parent;
+    const root = this.#pages.transaction(() => {
+      const version = this.#versions.begin(from?.version ?? null);
+      const state = build(
+        new BaseWriter(this.#format, this.#versions, version, from?.state ?? null, saltKey),
+      );
+      this.#versions.commit(version, encode(stateCodec, state));
+      for (const name of namesOf(state)) this.#pages.setName(name, version.number);
+      return state.root;
+    });
+    return this.get(root) ?? damaged();
+  }
+
+  #named(name: Uint8Array): Base | null {
+    const number = this.#pages.lookUp(name);
+    return number === null ? null : this.#numbered(number);
+  }
+
+  #numbered(number: number): Base | null {
+    const open = this.#open.get(number);
+    if (open) return open;
+    // Another process may have pruned the base just now.
+    const stored = this.#versions.get(number);
+    if (!stored) return null;
+    const base = this.#baseOf(this.#versions, stored.version, decodeState(stored.description));
+    if (this.#open.size >= OPEN_BASES) this.#open.delete(this.#open.keys().next().value!);
+    this.#open.set(number, base);
+    return base;
+  }
+
+  #baseOf(versions: Versions, version: Version, state: BaseState): StoredBase {
+    const base: StoredBase = new StoredBase(this.#format, versions, version, state, (changes) =>
+      this.#apply(base, changes),
+    );
+    return base;
+  }
+}
+
+/** The number of bases whose decoded state a store keeps. */
+const OPEN_BASES = 8;
+
+const rootName = (root: Uint8Array): Uint8Array => Uint8Array.of(0, ...root);
+/** The secret is known before the root, so it finds the base of changes that were applied before. */
+const secretName = (secret: Uint8Array): Uint8Array => Uint8Array.of(1, ...secret);
+const namesOf = ({ root, secret }: BaseState): Uint8Array[] => [rootName(root), secretName(secret)];
+
+/** Returns a store that keeps its bases in memory. */
+export const memoryBases = (format: WireRecordFormat): BaseStore =>
+  new PagedBaseStore(format, new MemoryPageStore());

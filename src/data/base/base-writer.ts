@@ -1,0 +1,249 @@
+import { chacha20 } from '@noble/ciphers/chacha.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { HASH_LENGTH, rootOfLeaves } from '../../crypto/merkle/layers.js';
+import type { WireRecordFormat } from '../oprf/wire-record.js';
+import { FIGURES, statisticsFields, statisticsUpdater } from '../records/statistics.js';
+import { bucketsFor, DigestIndexWriter, floorLeaf } from './digest-index.js';
+import {
+  type BaseState,
+  BLOCK_LEAVES,
+  type Block,
+  decodeBlock,
+  encodeBlock,
+  PAGES,
+  TIER_WIDTH,
+  TIERS,
+  tierHeight,
+  tierPage,
+} from './layout.js';
+import { AT, bodyOf, digestAt, hashLeaves, isRow, plainDigestOf } from './leaf.js';
+import { LEAF_STATE } from './opening.js';
+import type { Version, Versions } from './versions.js';
+
+/** The most blocks that a writer holds. It is small, so that a block's objects die young. */
+const OPEN_BLOCKS = 64;
+/** The length of a leaf's two salts, which is that of a ChaCha20 block. */
+const SALTS = 64;
+const NONCE = new Uint8Array(12);
+
+interface OpenBlock extends Block {
+  /** The bit of each leaf that has to be salted and hashed. */
+  changed: number;
+}
+
+/**
+ * Writes a new base leaf by leaf, and keeps the tree, the indexes and the statistics in step with the leaves. It
+ * serves both an epoch's changes and leaves from a peer. Besides a few blocks, it holds about 10 bytes for each new
+ * key and index, and 1 kB for each changed page of the tree.
+ */
+export class BaseWriter {
+  #leaves: number;
+  #rows: number;
+  readonly #statistics: bigint[];
+  readonly #lengths: Map<number, number>;
+  readonly #suspended: Set<number>;
+  readonly #addStatistics: (record: Uint8Array) => void;
+  readonly #subtractStatistics: (record: Uint8Array) => void;
+  readonly #keyIndex: DigestIndexWriter;
+  readonly #plainIndex: DigestIndexWriter | null;
+  readonly #blocks = new Map<number, OpenBlock>();
+  /** The changed pages of each stored layer of the tree. */
+  readonly #tiers = Array.from({ length: TIERS }, () => new Map<number, Uint8Array>());
+
+  /**
+   * @param parent the base whose pages `version` begins with, or null to begin without any leaf
+   * @param saltKey the ChaCha20 key whose block i salts leaf i if that is written, or null if leaves bring their salts
+   */
+  constructor(
+    private readonly format: WireRecordFormat,
+    private readonly versions: Versions,
+    private readonly version: Version,
+    private readonly parent: BaseState | null,
+    private readonly saltKey: Uint8Array | null,
+  ) {
+    const figures = FIGURES * statisticsFields(format.schema).length;
+    this.#leaves = parent?.leaves ?? 0;
+    this.#rows = parent?.rows ?? 0;
+    this.#statistics = parent ? [...parent.statistics] : new Array<bigint>(figures).fill(0n);
+    this.#lengths = new Map(parent?.lengths.map(({ length, count }) => [length, count]));
+    this.#suspended = new Set(parent?.suspended);
+    this.#addStatistics = statisticsUpdater(format.schema, this.#statistics, 1n);
+    this.#subtractStatistics = statisticsUpdater(format.schema, this.#statistics, -1n);
+    const index = (firstPage: number) =>
+      new DigestIndexWriter(
+        (page) => versions.readUncached(version, page),
+        (page, bytes) => versions.write(version, page, bytes),
+        firstPage,
+        parent?.buckets ?? 0,
+      );
+    this.#keyIndex = index(PAGES.keyIndex);
+    this.#plainIndex = format.oprf ? index(PAGES.plainIndex) : null;
+  }
+
+  /** The number of leaves so far. */
+  get leaves(): number {
+    return this.#leaves;
+  }
+
+  /** Returns a leaf, which the caller must not modify. */
+  leaf(number: number): Uint8Array {
+    return this.#block(number).leaves[number % BLOCK_LEAVES]!;
+  }
+
+  /** Returns the {@link floorLeaf} of a key digest, among the rows as of the last {@link flushIndexes}. */
+  floor(keyDigest: Uint8Array): number {
+    return floorLeaf(this.#keyIndex, (number) => this.leaf(number), keyDigest);
+  }
+
+  /** Replaces a leaf, or appends one if `number` is the number of leaves. The writer takes ownership of it. */
+  set(number: number, leaf: Uint8Array): void {
+    const block = this.#block(number);
+    const slot = number % BLOCK_LEAVES;
+    this.#account(number, block.leaves[slot], leaf);
+    block.leaves[slot] = leaf;
+    block.changed |= 1 << slot;
+    this.#leaves = Math.max(this.#leaves, number + 1);
+  }
+
+  /** Changes the next key digest of a leaf. */
+  link(number: number, next: Uint8Array): void {
+    const block = this.#block(number);
+    const slot = number % BLOCK_LEAVES;
+    // An unchanged leaf is a view of a stored page.
+    if ((block.changed & (1 << slot)) === 0) block.leaves[slot] = block.leaves[slot]!.slice();
+    block.leaves[slot]!.set(next, AT.next);
+    block.changed |= 1 << slot;
+  }
+
+  /** Deletes the leaves from this number on, which is at least 1. */
+  truncate(leaves: number): void {
+    if (leaves >= this.#leaves) return;
+    for (let number = leaves; number < this.#leaves; number++)
+      this.#account(number, this.leaf(number), undefined);
+    this.#flushBlocks();
+    this.#leaves = leaves;
+    // Writing the last leaf again shortens its block and recomputes the right edge of the tree.
+    this.set(leaves - 1, this.leaf(leaves - 1).slice());
+  }
+
+  /** Brings the indexes up to date. Between two calls, a leaf's key may change only once. */
+  flushIndexes(): void {
+    this.#keyIndex.flush(bucketsFor(this.#leaves));
+    this.#plainIndex?.flush(bucketsFor(this.#leaves));
+  }
+
+  /** Writes what remains, and returns the state of the new base. */
+  finish(): BaseState {
+    const secret = bodyOf(this.format, this.leaf(0)).slice();
+    this.#flushBlocks();
+    this.flushIndexes();
+    return {
+      root: this.#flushTree(),
+      leaves: this.#leaves,
+      rows: this.#rows,
+      secret,
+      buckets: this.#keyIndex.buckets,
+      statistics: this.#statistics,
+      lengths: [...this.#lengths].map(([length, count]) => ({ length, count })),
+      suspended: [...this.#suspended].sort((a, b) => a - b),
+    };
+  }
+
+  /** Updates everything that is derived from the rows, when one leaf takes the place of another. */
+  #account(number: number, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
+    const old = before && isRow(before) ? before : null;
+    const row = after && isRow(after) ? after : null;
+    if (old) this.#count(bodyOf(this.format, old), -1);
+    if (row) this.#count(bodyOf(this.format, row), 1);
+    if (old) this.#suspended.delete(number);
+    if (row?.[AT.state] === LEAF_STATE.suspended) this.#suspended.add(number);
+    if (old && row && equalBytes(digestAt(old, AT.key), digestAt(row, AT.key))) return;
+    if (old) this.#index('removed', number, old);
+    if (row) this.#index('added', number, row);
+  }
+
+  #count(record: Uint8Array, sign: 1 | -1): void {
+    this.#rows += sign;
+    if (sign === 1) this.#addStatistics(record);
+    else this.#subtractStatistics(record);
+    const count = (this.#lengths.get(record.length) ?? 0) + sign;
+    if (count === 0) this.#lengths.delete(record.length);
+    else this.#lengths.set(record.length, count);
+  }
+
+  #index(change: 'added' | 'removed', number: number, leaf: Uint8Array): void {
+    this.#keyIndex[change].push(digestAt(leaf, AT.key), number);
+    this.#plainIndex?.[change].push(plainDigestOf(this.format, leaf), number);
+  }
+
+  #block(number: number): OpenBlock {
+    const index = Math.floor(number / BLOCK_LEAVES);
+    const open = this.#blocks.get(index);
+    if (open) return open;
+    if (this.#blocks.size >= OPEN_BLOCKS) this.#flushBlocks();
+    const stored = this.#leaves - index * BLOCK_LEAVES;
+    const page =
+      stored > 0 ? this.versions.readUncached(this.version, PAGES.blocks + index) : new Uint8Array(0);
+    const { leaves, hashes } = decodeBlock(page);
+    const block = { leaves: leaves.slice(0, stored), hashes, changed: 0 };
+    this.#blocks.set(index, block);
+    return block;
+  }
+
+  #flushBlocks(): void {
+    for (const [index, block] of this.#blocks) {
+      if (block.changed === 0) continue;
+      this.#hashChanged(index * BLOCK_LEAVES, block);
+      this.versions.write(this.version, PAGES.blocks + index, encodeBlock(block));
+      this.#setNode(0, index, rootOfLeaves(block.hashes.subarray(0, HASH_LENGTH * block.leaves.length)));
+    }
+    this.#blocks.clear();
+  }
+
+  #hashChanged(first: number, block: OpenBlock): void {
+    const slots = [...block.leaves.keys()].filter((slot) => (block.changed & (1 << slot)) !== 0);
+    const leaves = slots.map((slot) => block.leaves[slot]!);
+    if (this.saltKey) {
+      const stream = new Uint8Array(SALTS * (slots.at(-1)! - slots[0]! + 1));
+      chacha20(this.saltKey, NONCE, stream, stream, first + slots[0]!);
+      for (const [i, leaf] of leaves.entries()) {
+        const at = SALTS * (slots[i]! - slots[0]!);
+        leaf.set(stream.subarray(at, at + SALTS), AT.rowSalt);
+      }
+    }
+    const hashes = hashLeaves(
+      this.format,
+      slots.map((slot) => first + slot),
+      leaves,
+    );
+    for (const [i, slot] of slots.entries())
+      block.hashes.set(digestAt(hashes, HASH_LENGTH * i), HASH_LENGTH * slot);
+  }
+
+  #setNode(tier: number, node: number, hash: Uint8Array): void {
+    const index = Math.floor(node / TIER_WIDTH);
+    let page = this.#tiers[tier]!.get(index);
+    if (!page) {
+      page = new Uint8Array(HASH_LENGTH * TIER_WIDTH);
+      const isStored = index * TIER_WIDTH * 2 ** tierHeight(tier) < (this.parent?.leaves ?? 0);
+      if (isStored) page.set(this.versions.readUncached(this.version, tierPage(tier, index)));
+      this.#tiers[tier]!.set(index, page);
+    }
+    page.set(hash, HASH_LENGTH * (node % TIER_WIDTH));
+  }
+
+  /** Writes the changed pages of the tree from the bottom up, and returns the root. */
+  #flushTree(): Uint8Array {
+    let root = this.parent?.root;
+    for (const [tier, pages] of this.#tiers.entries()) {
+      const nodes = Math.ceil(this.#leaves / 2 ** tierHeight(tier));
+      for (const [index, page] of pages) {
+        const hashes = page.subarray(0, HASH_LENGTH * (nodes - index * TIER_WIDTH));
+        this.versions.write(this.version, tierPage(tier, index), hashes);
+        if (tier + 1 < TIERS) this.#setNode(tier + 1, index, rootOfLeaves(hashes));
+        else root = rootOfLeaves(hashes);
+      }
+    }
+    return root!;
+  }
+}
