@@ -1,8 +1,11 @@
+import { equalBytes } from '../crypto/encoding/bytes.js';
 import { decode } from '../crypto/encoding/encoding.js';
-import { refusalOf } from '../crypto/encoding/error.js';
+import { ConcordatError, refusalOf } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
+import type { Base, BaseStore } from '../data/base/base.js';
+import { memoryBases } from '../data/base/base-store.js';
+import { type Claims, claimsOf } from '../data/base/claims.js';
 import { optionError } from '../data/option-error.js';
-import type { Dataset } from '../data/records/dataset.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import { type ChainState, genesisChain } from './config/chain.js';
@@ -19,7 +22,7 @@ import { type RunRecords, RunSelector } from './runs.js';
 import type { Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
-import { EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
+import { type BankError, EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import { type Effects, type Input, Outbox } from './wire/effects.js';
@@ -51,6 +54,12 @@ export interface BankCoreOptions {
   readonly log?: readonly Uint8Array[];
   /** The value of {@link Bank.chain} that the host stored last. The default is the state of epoch 0. */
   readonly chain?: ChainState;
+  /**
+   * The store of the sealed tables on which epochs build. It must be as durable as `chain`, because a bank signs a
+   * result only once it has stored its table. The default is a store in memory, which the bank prunes itself. With
+   * that, a restarted bank fetches the table from the others, and the consortium cannot go on if all have lost it.
+   */
+  readonly bases?: BaseStore;
   /**
    * A nonce of 16 bytes from a cryptographic source, new at every start. With it the bank tells fresh answers of
    * other banks from replayed ones. Without it, the bank cannot recover from a lost or outdated log.
@@ -141,6 +150,9 @@ export class Bank {
   readonly #epochSync: EpochSync;
   /** The latest run whose records the host has withdrawn. */
   #withdrawn = { epoch: -1, run: 0 };
+  readonly #bases: BaseStore;
+  /** The latest `start` with a whole dataset, while the base of its epoch is being fetched. */
+  #waitingStart: StartInput | null = null;
   #chain: ChainState;
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
@@ -174,6 +186,7 @@ export class Bank {
     };
     this.#accusations = new EvidencePool(common);
     this.#chain = options.chain ?? genesisChain(manifest);
+    this.#bases = options.bases ?? memoryBases(manifest);
     this.#wal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
     this.#log = (options.log ?? []).map((entry) => decode(codec, entry));
@@ -235,6 +248,15 @@ export class Bank {
     return this.#epoch?.next() ?? this.#chain;
   }
 
+  /**
+   * The base of the first unsealed epoch, against which a `start` states its claims. It is null while the bank is
+   * fetching it from the others; a `base-fetched` output follows.
+   */
+  get base(): Base | null {
+    const { base } = this.next;
+    return base ? this.#bases.get(base.root) : this.#bases.empty;
+  }
+
   /** All evidence of faults that this bank holds. */
   get evidence(): readonly Evidence[] {
     return this.#accusations.evidence;
@@ -254,6 +276,7 @@ export class Bank {
    * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
    * @throws `RECONFIGURATION_DRY_RUN` if only one of the manifest and its successor is that of a dry run.
+   * @throws `CLAIMS_OTHER_BASE` if `claims` are not against {@link Bank.base}.
    * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
    * proven.
    */
@@ -264,9 +287,14 @@ export class Bank {
         break;
       case 'stored-records':
         if (this.#epoch?.chain.epoch === input.epoch && this.#epoch.runs.awaits(input.run)) {
-          const own = input.dataset && this.#ownData(input.dataset, input.run);
+          if (input.claims) this.#expectBase(input.claims);
+          const claims = input.claims ?? (input.dataset && claimsOf(this.base!, input.dataset));
+          const own = claims ? this.#ownData(claims, input.run) : null;
           this.#guard(this.index, () => this.#epoch?.onStoredRecords(own));
         }
+        break;
+      case 'prune-bases':
+        this.#bases.pruneBefore(input.before);
         break;
       case 'withdraw':
         this.#withdrawn = input;
@@ -324,8 +352,10 @@ export class Bank {
   }
 
   #start(input: StartInput): void {
-    const { dataset, run = 0 } = input;
+    const { run = 0 } = input;
     if (this.#wal.hasAmnesia) return;
+    if (input.claims) this.#expectBase(input.claims);
+    const dataset = input.claims ? input.claims.records : input.dataset;
     expectOprfKey(this.options.manifest.oprf?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
@@ -342,6 +372,11 @@ export class Bank {
     }
     const { manifest, suite, secrets, index } = this.options;
     this.#wal.expectRun(this.#chain.epoch, run);
+    if (!this.base) {
+      if (run >= (this.#waitingStart?.run ?? 0)) this.#waitingStart = input;
+      return;
+    }
+    this.#waitingStart = null;
     const request = { type: 'records-request', epoch: this.#chain.epoch } as const;
     const runs = new RunSelector(this.#runRecords(input), (earlier) =>
       this.#outbox.output({ ...request, run: earlier }),
@@ -387,10 +422,24 @@ export class Bank {
     this.#epochSync.onEpochStarted();
   }
 
+  /** Refuses claims against another base. Every key without a claim would be a vote that the bank did not cast. */
+  #expectBase(claims: Claims): void {
+    const { base } = this;
+    if (base && equalBytes(base.summary.root, claims.base.summary.root)) return;
+    const { epoch } = this.next;
+    throw new ConcordatError<BankError>(
+      { code: 'CLAIMS_OTHER_BASE', epoch },
+      base
+        ? `the claims are not against the base of epoch ${epoch}; compare the records with Bank.base`
+        : `the bank does not have the base of epoch ${epoch} yet; wait for the output base-fetched`,
+    );
+  }
+
   /** Prepares the records of a run of the current epoch. */
-  #runRecords({ dataset, run = 0, overrideSets = [] }: StartInput): RunRecords {
+  #runRecords(input: StartInput): RunRecords {
+    const { run = 0, overrideSets = [] } = input;
     const { manifest, suite } = this.options;
-    const own = this.#ownData(dataset, run);
+    const own = this.#ownData(input.claims ?? claimsOf(this.base!, input.dataset), run);
     // The leader computes these before it sends its new-view message. Every other bank computes them before
     // it starts the 3Δ timer for that message, so that the timer does not include this work.
     own.dataRoot();
@@ -399,10 +448,10 @@ export class Bank {
     return { own, overrideOffer: selectOverrides(setting, overrideSets, this.#log, run) };
   }
 
-  #ownData(dataset: Dataset, run: number): OwnData {
+  #ownData(claims: Claims, run: number): OwnData {
     const { manifest, secrets, index } = this.options;
     const scope = ownDataScope(manifest, index, this.#chain.epoch, run);
-    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, scope));
+    const own = secrets.use('vault', (vault) => new OwnData(claims.records, vault, scope));
     secrets.alsoErase(own);
     return own;
   }
@@ -533,6 +582,7 @@ export class Bank {
 
   /** Clears the per-epoch state of the components that outlive an epoch. */
   #resetEpochState(): void {
+    this.#waitingStart = null;
     this.#accusations.forgetEpoch();
     this.#epochSync.onEpochChanged();
     this.#rateLimiter.reset();

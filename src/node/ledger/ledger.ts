@@ -209,7 +209,7 @@ export class Ledger {
       earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
     this.epochs.set(epoch, { folder, manifest, seal, disclosurePenalties: chain.disclosurePenalties });
     this.#chain = chainAfter(
-      { ...chain, epoch },
+      { manifest, chain: { ...chain, epoch } },
       { seal },
       this.options.suite.vrf.proofToHash(seal.header.vrfProof),
     );

@@ -5,13 +5,16 @@ import {
   encode,
   fixed,
   list,
+  nullable,
   struct,
   u16,
   u53,
+  varint,
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { firstSchedule, nextSchedule } from '../../crypto/hashes/leader-schedule.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import type { Suite } from '../signing/suite.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
@@ -37,6 +40,11 @@ export interface ChainState {
    * penalised for record versions that it claimed to hold in earlier epochs and then failed to disclose.
    */
   readonly disclosurePenalties: readonly number[];
+  /**
+   * The base of this epoch: the sealed table against which banks state their claims. It is null for the empty base,
+   * against which a bank claims all its records.
+   */
+  readonly base: BaseSummary | null;
   /** @internal The last sealed version of the override set, if any. No earlier version can apply again. */
   readonly overrides?: OverrideSetId;
 }
@@ -51,6 +59,13 @@ export interface ChainContext {
   readonly chain: ChainState;
 }
 
+/** The strict codec of a base's summary. */
+export const baseSummaryCodec: Codec<BaseSummary> = struct<BaseSummary>({
+  root: fixed(32, 'base root'),
+  leaves: varint,
+  rows: varint,
+});
+
 /** The strict codec of a chain state, for hosts that store it. Decoding does not verify the state. */
 export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'overrides'>(
   'overrides',
@@ -61,6 +76,7 @@ export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'ove
     seed: fixed(32, 'seed'),
     schedule: list(u16, MAX_BANKS, 'schedule'),
     disclosurePenalties: list(u53, MAX_BANKS, 'owed'),
+    base: nullable(baseSummaryCodec),
   }),
 );
 
@@ -106,6 +122,7 @@ export function genesisChain(manifest: Manifest): ChainState {
       manifest.banks.map((bank) => bank.vrf),
     ),
     disclosurePenalties: manifest.banks.map(() => 0),
+    base: null,
   };
 }
 
@@ -127,6 +144,8 @@ export interface ChainLink {
   readonly inputs: readonly number[];
   /** The number of record versions that each input claimed to hold and had to disclose, but never did. */
   readonly unopened: readonly number[];
+  /** The base of the next epoch. It is null or omitted for the empty one. */
+  readonly base?: BaseSummary | null;
   /** The version of the override set in the agreed draft, if it has one. */
   readonly overrides?: OverrideSetId | undefined;
 }
@@ -156,6 +175,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     disclosurePenalties: chain.disclosurePenalties.map(
       (penalty, bank) => decayed(penalty) + (unopened.get(bank) ?? 0),
     ),
+    base: link.base ?? null,
     ...(overrides && { overrides }),
   };
 }

@@ -244,7 +244,8 @@ export class Finalizer {
     if (!this.#reconciling || this.#outcome) return;
     this.#outcome = outcome;
     const { root, totals } = outcome;
-    if (!this.#seal) this.#sealBuilder.vote({ root, totals, unopened: this.#unopened });
+    if (!this.#seal)
+      this.#sealBuilder.vote({ root, base: { root, leaves: 1, rows: 0 }, totals, unopened: this.#unopened });
     this.#advance();
   }
 
@@ -296,7 +297,7 @@ export class Finalizer {
   next(): ChainState | null {
     if (!this.#finished || !this.#seal || !this.#decided) return null;
     const { output } = this.#decided.read.newView;
-    this.#next ??= chainAfter(this.context.chain, { seal: this.#seal }, output);
+    this.#next ??= chainAfter(this.context, { seal: this.#seal }, output);
     return this.#next;
   }
 

@@ -1,12 +1,10 @@
 import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { encode } from '../../crypto/encoding/encoding.js';
-import { totalsCodec } from '../../data/outcome/outcome.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import { type Evidence, evidenceForSeal } from '../evidence/format.js';
 import type { AgreedSlices, DraftHeader } from '../proposal/draft.js';
-import { executorsOf, type ResultClaim, resultStatement, type Seal, unopenedCodec } from '../seal/seal.js';
+import { executorsOf, type ResultClaim, resultStatement, type Seal } from '../seal/seal.js';
 import { statementDigest } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/statements.js';
@@ -104,6 +102,7 @@ export class SealBuilder {
         agreed: this.#decided.agreed,
         commit: this.#decided.decision,
         root: claim.root,
+        base: claim.base,
         totals: claim.totals,
         unopened: claim.unopened,
         executors: aggregate.signers,
@@ -139,13 +138,14 @@ export class SealBuilder {
     if (!this.#decided || !this.#ownVote) return null;
     const { consortiumId } = this.context.manifest;
     const { header, agreed } = this.#decided;
-    const { root, totals, unopened } = this.#ownVote;
+    const { root, base, totals, unopened } = this.#ownVote;
     return {
       consortiumId,
       header,
       agreed,
       commit,
       root,
+      base,
       totals,
       unopened,
       executors,
@@ -157,12 +157,13 @@ export class SealBuilder {
   #count(from: number, message: MessageOf<'result'>): void {
     const { manifest, suite, chain } = this.context;
     if (!this.#executors.includes(from) || !equalBytes(message.value, this.#decided!.decision.value)) return;
-    const { value, root, totals, unopened } = message;
-    const claim = { value, root, totals, unopened };
-    const key = [root, encode(totalsCodec, totals), encode(unopenedCodec, unopened)].map(toHex).join('/');
+    const { value, root, base, totals, unopened } = message;
+    const claim = { value, root, base, totals, unopened };
+    const statement = resultStatement(chain.epoch, claim);
+    const key = toHex(statement.body);
     let tally = this.#tallies.get(key);
     if (!tally) {
-      const digest = statementDigest(manifest.consortiumId, resultStatement(chain.epoch, claim));
+      const digest = statementDigest(manifest.consortiumId, statement);
       tally = { claim, votes: new SignatureCollector(suite.bls, manifest.keys, digest) };
       this.#tallies.set(key, tally);
     }

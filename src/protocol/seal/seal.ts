@@ -11,8 +11,9 @@ import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
-import { parentOf } from '../config/chain.js';
+import { baseSummaryCodec, parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
@@ -54,12 +55,13 @@ export const keyCountsCodec: Codec<Totals> = struct<Totals>({
 });
 
 /**
- * The result as executors sign it: the agreed value, and the Merkle root and key counts of the result
+ * The result as executors sign it: the agreed value, and the Merkle root, base and key counts of the result
  * computed from it.
  */
 export interface ResultClaim {
   readonly value: Uint8Array;
   readonly root: Uint8Array;
+  readonly base: BaseSummary;
   readonly totals: Totals;
   /**
    * For each input bank, the number of record versions that it was due to disclose and that nobody disclosed.
@@ -87,6 +89,11 @@ export interface Seal {
   readonly commit: QuorumCertificate;
   /** The Merkle root of the result, 32 bytes. */
   readonly root: Uint8Array;
+  /**
+   * The table of whole rows that the epoch leaves. The executors' signature covers it, and an honest executor
+   * stores that table before it signs.
+   */
+  readonly base: BaseSummary;
   /** The number of keys in each class. The executors' signature covers it. */
   readonly totals: Totals;
   /**
@@ -111,6 +118,7 @@ export function sealCodec(banks: number): Codec<Seal> {
     agreed: agreedCodec,
     commit: certificateCodec(banks),
     root: fixed(32, 'result root'),
+    base: baseSummaryCodec,
     totals: keyCountsCodec,
     unopened: unopenedCodec,
     executors: bitmapCodec(banks),
@@ -123,8 +131,14 @@ export function sealCodec(banks: number): Codec<Seal> {
  * Returns the statement of a vote for a result. It has no slot, so an executor may sign only one per epoch.
  */
 export function resultStatement(epoch: number, claim: ResultClaim): Statement {
-  const { value, root, totals, unopened } = claim;
-  const body = concatBytes(value, root, encode(totalsCodec, totals), encode(unopenedCodec, unopened));
+  const { value, root, base, totals, unopened } = claim;
+  const body = concatBytes(
+    value,
+    root,
+    encode(baseSummaryCodec, base),
+    encode(totalsCodec, totals),
+    encode(unopenedCodec, unopened),
+  );
   return { type: 'result', epoch, slot: null, body };
 }
 
@@ -293,13 +307,13 @@ function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: S
       { code: 'SEAL_RESULT_INVALID', reason: 'executors' },
       'too few executors signed, or a signer is not an executor',
     );
-  const { root, totals, unopened } = seal;
+  const { root, base, totals, unopened } = seal;
   if (unopened.length !== seal.header.inputs.length)
     refuse(
       { code: 'SEAL_RESULT_INVALID', reason: 'unopened' },
       'the counts of unopened versions do not match the inputs',
     );
-  const claim = { value, root, totals, unopened };
+  const claim = { value, root, base, totals, unopened };
   const digest = statementDigest(manifest.consortiumId, resultStatement(seal.header.epoch, claim));
   const keys = seal.executors.map((bank) => manifest.keys[bank]!);
   if (!suite.bls.fastAggregateVerify(keys, digest, seal.signature))

@@ -1,7 +1,9 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
+import type { Manifest } from '../config/manifest.js';
 import { overrideSetId } from '../config/override-set.js';
 import { leaderOutputOf } from '../proposal/new-view.js';
 import { checkSeal } from './check-seal.js';
@@ -43,17 +45,38 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
   return null;
 }
 
+/** Whether epochs build on the previous one's table yet. */
+const IS_INCREMENTAL: boolean = false;
+
+/**
+ * Returns the base of the epoch after a seal, or null for the empty one. If absence is an abstention, a bank's
+ * table need not resemble the result, so every epoch starts from the empty base. So does an epoch whose base would
+ * have more tombstones than rows, which keeps the tree within twice the size of the table.
+ */
+export function baseAfter(
+  { schema }: Pick<Manifest, 'schema'>,
+  { base }: Pick<Seal, 'base'>,
+): BaseSummary | null {
+  if (!IS_INCREMENTAL || schema.absence === 'abstain') return null;
+  const tombstones = base.leaves - 1 - base.rows;
+  return tombstones > base.rows ? null : base;
+}
+
 /**
  * Returns the chain state after a sealed epoch, without verifying the seal.
  * @param leaderOutput the VRF output (64 bytes) in the new-view message under which the decided draft was
  * made
  */
-export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutput: Uint8Array): ChainState {
+export function chainAfter(
+  { manifest, chain }: { readonly manifest: Pick<Manifest, 'schema'>; readonly chain: ChainState },
+  { seal }: SealedEpoch,
+  leaderOutput: Uint8Array,
+): ChainState {
   const { view } = seal.header.slot;
   const { inputs } = seal.header;
   const overrides = seal.header.overrides && overrideSetId(seal.consortiumId, seal.header.overrides);
   const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
-  return nextChain(chain, { ...sealed, leaderOutput, view, inputs });
+  return nextChain(chain, { ...sealed, leaderOutput, view, inputs, base: baseAfter(manifest, seal) });
 }
 
 /**
@@ -79,7 +102,7 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
   checkSeal(manifest, seal, suite);
   const { header } = seal;
   const output = leaderOutputOf(context, header.slot.view, header.vrfProof);
-  return output ? chainAfter(chain, sealed, output) : refuse('opening');
+  return output ? chainAfter(context, sealed, output) : refuse('opening');
 }
 
 /**

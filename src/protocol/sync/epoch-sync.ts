@@ -25,11 +25,12 @@ import {
   type SyncedEpochs,
 } from './history-sync.js';
 
-/**
- * The error for a bank that has lost its log but is created without an `incarnation`, the nonce that its
- * recovery needs.
- */
-export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
+/** The errors for a host that misuses its bank. */
+export type BankError =
+  /** The bank has lost its log but is created without an `incarnation`, the nonce that its recovery needs. */
+  | { readonly code: 'BANK_WITHOUT_INCARNATION' }
+  /** The claims for `epoch` are not against that epoch's base, or the bank's store lacks that base. */
+  | { readonly code: 'CLAIMS_OTHER_BASE'; readonly epoch: number };
 
 /**
  * The timer that fires when other banks have finished an epoch and this bank has not finished it within the

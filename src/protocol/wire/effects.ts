@@ -1,3 +1,5 @@
+import type { BaseSummary } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
@@ -26,10 +28,15 @@ export type Input =
    * `run`, and is otherwise ignored. A view in which the bank has already used its records is finished with
    * them. A host that names runs must store the records of `Bank.neededRuns` durably, before it carries out
    * the effects of this input.
+   *
+   * The records are either the whole `dataset`, or `claims` against `Bank.base`. While the bank is fetching that
+   * base, it keeps the latest dataset and starts when the base has arrived.
    */
-  | {
+  | ((
+      | { readonly dataset: Dataset; readonly claims?: undefined }
+      | { readonly claims: Claims; readonly dataset?: undefined }
+    ) & {
       readonly type: 'start';
-      readonly dataset: Dataset;
       /**
        * The run that the records are for: a non-negative integer, by convention the scheduled or requested
        * time in Unix milliseconds. The default is 0. Only records of one run are reconciled with each other.
@@ -40,17 +47,23 @@ export type Input =
        * include the one that it offered before.
        */
       readonly overrideSets?: readonly OverrideSet[] | undefined;
-    }
+    })
   /**
-   * The answer to a `records-request` output. If the records are lost, `dataset` is null, and the bank may end
+   * The answer to a `records-request` output, with the `dataset` or the `claims`. If the records are lost, it has neither, and the bank may end
    * the epoch without a result.
    */
   | {
       readonly type: 'stored-records';
       readonly epoch: number;
       readonly run: number;
-      readonly dataset: Dataset | null;
+      readonly dataset?: Dataset | null;
+      readonly claims?: Claims | null;
     }
+  /**
+   * Deletes the bases that were stored before the one with the root `before`. While another bank is fetching a
+   * base from this one, nothing is deleted, so send it again after each epoch.
+   */
+  | { readonly type: 'prune-bases'; readonly before: Uint8Array }
   /**
    * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has used
    * them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later run, but
@@ -185,6 +198,8 @@ export type Output =
    * signing.
    */
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
+  /** A base that this bank lacked has arrived from other banks and is stored. {@link Bank.base} may have changed. */
+  | { readonly type: 'base-fetched'; readonly base: BaseSummary }
   /** A bank was proven faulty. The evidence has been sent to the other banks. */
   | { readonly type: 'evidence'; readonly evidence: Evidence }
   /**

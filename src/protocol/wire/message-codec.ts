@@ -16,7 +16,7 @@ import {
 import type { Slice } from '../../crypto/slices/slices.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
-import { checkpointsCodec } from '../config/chain.js';
+import { baseSummaryCodec, checkpointsCodec } from '../config/chain.js';
 import { certificateCodec, timeoutCertificateCodec, VOTE_PHASES } from '../consensus/certificate.js';
 import { sliceCodecs, slicesHeaderPartCodec } from '../dispersal/slice-header.js';
 import { evidenceCodec } from '../evidence/format.js';
@@ -286,6 +286,7 @@ export function messageCodec(banks: number): Codec<Message> {
       epoch: varint,
       value: fixed(32, 'value'),
       root: fixed(32, 'root'),
+      base: baseSummaryCodec,
       totals: keyCountsCodec,
       unopened: unopenedCodec,
       signature: signature96,

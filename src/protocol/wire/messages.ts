@@ -5,6 +5,7 @@
  */
 
 import type { Slice } from '../../crypto/slices/slices.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { ChainState } from '../config/chain.js';
 import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
@@ -376,6 +377,8 @@ export interface ResultMessage {
   readonly value: Uint8Array;
   /** The Merkle root of the result, 32 bytes. */
   readonly root: Uint8Array;
+  /** The base that the result leaves. */
+  readonly base: BaseSummary;
   /** The number of keys in each class. */
   readonly totals: Totals;
   /** The number of record versions that each input claimed to hold and had to disclose, but never did. */

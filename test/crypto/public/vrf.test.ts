@@ -55,7 +55,14 @@ describe('an election', () => {
     const { output: leaderOutput } = vrf.prove(pairs[election.leader]!.secretKey, input);
     const none = new Uint8Array(32);
     const { seed, schedule } = nextChain(
-      { epoch: 0, parent: none, seed: first.seed, schedule: first.order, disclosurePenalties: [] },
+      {
+        epoch: 0,
+        parent: none,
+        seed: first.seed,
+        schedule: first.order,
+        disclosurePenalties: [],
+        base: null,
+      },
       { value: none, resultRoot: none, leaderOutput, view: 1, inputs: [], unopened: [] },
     );
     expect(nextRound(election)).toMatchObject({ seed, order: schedule });

@@ -76,7 +76,7 @@ class RunNet extends Net {
     const run = this.#runs.get(bank)!;
     if (input.type === 'start') {
       for (const kept of stored.keys()) if (!this.banks[bank]!.neededRuns.includes(kept)) stored.delete(kept);
-      stored.set(run, input.dataset);
+      stored.set(run, input.dataset!);
     }
     const effects = super.input(bank, input.type === 'start' ? { ...input, run } : input);
     for (const output of effects?.output ?? [])

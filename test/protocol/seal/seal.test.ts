@@ -55,8 +55,8 @@ function resealed(header: DraftHeader, signers: readonly number[], executors: re
     signers,
     signature: fixture.suite.bls.aggregate(votes),
   };
-  const { root, totals, unopened } = seal;
-  const claim = { value, root, totals, unopened };
+  const { root, base, totals, unopened } = seal;
+  const claim = { value, root, base, totals, unopened };
   const results = executors.map((bank) => fixture.sign(bank, resultStatement(epoch, claim)));
   return { ...seal, header, commit, executors, signature: fixture.suite.bls.aggregate(results) };
 }

@@ -8,6 +8,7 @@ test('a result of the most banks there can be, with a hundred million keys unope
   const result = resultStatement(Number.MAX_SAFE_INTEGER, {
     value: new Uint8Array(32),
     root: new Uint8Array(32),
+    base: { root: new Uint8Array(32), leaves: 2 ** 32 - 1, rows: 2 ** 32 - 2 },
     totals: {
       unanimous: 2 ** 40,
       settled: 2 ** 40,

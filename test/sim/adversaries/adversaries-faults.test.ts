@@ -110,7 +110,7 @@ describe('split-brain', () => {
       let other: Dataset | null = null;
       const twin = {
         step: (input: Input) => {
-          if (input.type === 'start') other = input.dataset;
+          if (input.type === 'start') other = input.dataset!;
           return IDLE;
         },
       } as unknown as Bank;

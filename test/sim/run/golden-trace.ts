@@ -69,7 +69,7 @@ export class GoldenTrace {
       this.#recordMessage(now, { from: input.from, to: bank, message }, '→');
     } else if (input.type === 'start' && !this.#started.has(bank)) {
       this.#started.add(bank);
-      this.mark(bank, `starts, with ${count(input.dataset.size, 'record')}`);
+      this.mark(bank, `starts, with ${count(input.dataset!.size, 'record')}`);
     } else if (input.type === 'timer' && effects.send.length + effects.output.length > 0)
       this.mark(bank, `timer ${input.id.slice(input.id.indexOf('/') + 1)}`);
     for (const output of effects.output) this.#recordOutput(bank, output);

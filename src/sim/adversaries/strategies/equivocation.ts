@@ -247,15 +247,17 @@ function createTwins({ bank, create, index, manifest, random }: CoreContext): By
   };
 }
 
-const withoutFirstRecord = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): Input => ({
-  ...input,
-  dataset: dataset.oprf
+function withoutFirstRecord(input: Extract<Input, { type: 'start' }>): Input {
+  if (input.claims) return input;
+  const { dataset } = input;
+  const shorter = dataset.oprf
     ? Dataset.withOprfOutputs(dataset.store, dataset.rows.slice(1), dataset.oprf)
     : Dataset.fromRecords(
         dataset.schema,
         dataset.entries.slice(1).map(({ values }) => values),
-      ),
-});
+      );
+  return { ...input, dataset: shorter };
+}
 
 /**
  * Runs two honest instances with the same keys, which together act as a Byzantine bank. See Bano et al.,
