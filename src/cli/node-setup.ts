@@ -1,7 +1,7 @@
 /** The subcommands of `concordat node` that set a node up and change a consortium's members. */
 
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
@@ -11,6 +11,8 @@ import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { POST_QUANTUM_NAMES } from '../crypto/keys/post-quantum.js';
+import { partition } from '../data/schema/partition.js';
+import type { Schema } from '../data/schema/schema.js';
 import { needsLog } from '../matching/period/machine.js';
 import { createMatchingStore } from '../node/matching/store.js';
 import { expectCanSucceed, expectNoCosigning, isMatching } from '../node/matching/terms.js';
@@ -56,9 +58,17 @@ import {
   type MembershipChange,
   successorTerms,
 } from '../node/setup/membership.js';
+import {
+  exchangePartitions,
+  expectPortRanges,
+  partitionAddress,
+  partitionConfig,
+  partitionsFile,
+} from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { loadSqlite } from '../node/sqlite/sqlite-store.js';
 import { BankStore } from '../node/storage/store.js';
+import { integerIn } from '../protocol/config/document-shapes.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { manifestDocument } from '../protocol/seal/documents.js';
 import type { Suite } from '../protocol/signing/suite.js';
@@ -88,6 +98,9 @@ The default profile is private, which needs "records", the number of records of
 the largest bank. Otherwise write "profile": "shared" in consortium.json. That
 file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
 and so on. A schema with "matching" needs no profile and no "records".
+
+With "partitions", a fourth round makes the manifests of all partitions, and each
+gets a node's folder. In --data, {partition} stands for its index.
 
 Leave out --data if a program passes the records to openBank. If programs also
 bring their own transport, write "transport": "custom" and list "banks" by name.
@@ -200,6 +213,9 @@ export const consortiumSchema = strictSection({
   ),
   ...settingMembers,
   postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
+  partitions: v.optional(
+    v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
+  ),
   transport: configSchema.entries.transport,
   epochs: v.optional(epochsSchema),
   replication: v.optional(replicationSchema),
@@ -217,7 +233,13 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(`${file}: banks needs the address of each bank, unless "transport" is "custom"`);
   if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   const beside = (path: string): string => resolve(dirname(file), path);
-  const schema = readTableSchema(terms.schema && beside(terms.schema), ids);
+  const whole = readTableSchema(terms.schema && beside(terms.schema), ids);
+  const schema = terms.partitions === undefined ? whole : firstPartition(whole, terms, file);
+  const count = terms.partitions === undefined ? null : schema.partition!.count;
+  if (count) {
+    expectPortRanges(peers ?? {}, count);
+    expectPortRanges({ 'the node': flags.listen ?? peers?.[bank], '--http': flags.http }, count);
+  }
   const { roles, ceremony } = terms;
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
@@ -233,22 +255,41 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
   if (!terms.schema && (terms.epochs || !terms.replication))
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
-  const folder = new NewNodeFolder(flags, exchange);
+  const folder = new NewNodeFolder(flags, exchange, count);
 
   // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids });
   const suite = defaultSuite(await loadBls());
   const secrets = await folder.openKeys(suite);
-  const manifest = await withComplaintFile(exchange, () =>
-    runSetupExchange({ agreed, settings, scheme }, { ...folder.exchange, ids }, secrets, suite),
-  ).finally(() => secrets.erase());
-  await folder.finish(genesisConfiguration(manifest), {
+  const manifests = await withComplaintFile(exchange, async () => {
+    const among = { ...folder.exchange, ids };
+    const manifest = await runSetupExchange({ agreed, settings, scheme }, among, secrets, suite);
+    return count ? exchangePartitions(manifest, among, secrets) : [manifest];
+  }).finally(() => secrets.erase());
+  const config = {
     transport: terms.transport,
     peers,
     epochs: terms.epochs,
     replication: terms.replication && { ...terms.replication, machine },
     proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
-  });
+  };
+  if (count) await folder.finishPartitions(manifests, config);
+  else await folder.finish(genesisConfiguration(manifests[0]!), config);
+}
+
+/** Returns the schema of partition 0 under the member `partitions` of consortium.json. */
+function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSchema>, file: string): Schema {
+  const { partitions } = terms;
+  if (!terms.schema || isMatching(whole))
+    usageError(`${file}: "partitions" needs a schema without "matching"`);
+  if (terms.replication)
+    usageError(
+      `${file}: "partitions" excludes "replication", because each partition would have a log of its own`,
+    );
+  const schemas = Array.isArray(partitions)
+    ? partition(whole, partitions.length + 1, partitions)
+    : partition(whole, partitions!);
+  return schemas[0]!;
 }
 
 /** Makes the successor manifest together with the members, waits until it is in force, and creates the node's folder. */
@@ -315,7 +356,7 @@ interface AgreedConfig {
   readonly proofKeys: string | undefined;
 }
 
-/** The folder of a node that is being set up. `node.json` is written last, and marks the setup as finished. */
+/** The folder of a node that is being set up. `node.json` or `partitions.json` is written last, and marks the setup as finished. */
 class NewNodeFolder {
   readonly path: string;
   /** This bank's side of the exchange of public files. */
@@ -323,35 +364,37 @@ class NewNodeFolder {
   readonly #config: string;
   readonly #limit: { readonly maxKdfCost?: number };
 
-  /** Checks the options, and creates the folder and the exchange folder. */
+  /**
+   * Checks the options, and creates the folder and the exchange folder.
+   * @param partitions the number of partitions, or null for an undivided table
+   */
   constructor(
     private readonly flags: InitFlags,
     exchange: string,
+    partitions: number | null = null,
   ) {
     const { bank, data, out = bank, passwordFile, kdfCost = 0 } = flags;
     if (data && isUrl(data)) databaseUrl(data);
     for (const flag of ['listen', 'http'] as const)
       if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
     if (passwordFile) expectPermissions(passwordFile, 'secret');
-    const config = join(out, 'node.json');
     // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
-    if (existsSync(config)) usageError(`${config} already exists, so this bank is set up`);
-    const firstEpochs = [0, ...epochsWith(join(out, 'successors'), 'succession')];
-    if (
-      existsSync(join(out, 'manifest.json')) &&
-      !firstEpochs.some((first) => hasLog(join(out, 'state'), first))
-    )
-      usageError(
-        `${out} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
-      );
-    if (data && !/:\/\/|\{epoch\}/.test(data) && !existsSync(data))
+    const config = join(out, 'node.json');
+    for (const marker of [config, partitionsFile(out)])
+      if (existsSync(marker)) usageError(`${marker} already exists, so this bank is set up`);
+    for (const each of [
+      config,
+      ...Array.from({ length: partitions ?? 0 }, (_, i) => partitionConfig(out, i)),
+    ])
+      expectNoLostLog(each);
+    if (data && !/:\/\/|\{(epoch|partition)\}/.test(data) && !existsSync(data))
       warn(`--data: ${data} does not exist; the node will wait for it`);
     for (const folder of [out, exchange]) createFolder(folder);
     const files = bankFiles(join(out, `${bank}.keystore.json`));
     const progress = progressOn(process.stderr);
     this.path = out;
     this.exchange = { bank, files, shares: sharesBeside(files.keystore), exchange, onStatus: warn, progress };
-    this.#config = config;
+    this.#config = partitions ? partitionsFile(out) : config;
     this.#limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
   }
 
@@ -378,8 +421,62 @@ class NewNodeFolder {
     agreed: AgreedConfig,
     reconfigurations: readonly unknown[] = [],
   ): Promise<void> {
+    const { flags } = this;
+    const { bank, data } = flags;
+    const { manifest, previous } = inForce;
+    const config = this.#config;
+    await this.#writeNode(config, flags, inForce, agreed, reconfigurations);
+    const ids = previous ? 'both ids' : 'the id';
+    const matches = isMatching(manifest.schema);
+    const lacksRecords = !data && (matches || (manifest.hasTable && (agreed.epochs || !agreed.replication)));
+    const options = [lacksRecords && 'records', agreed.transport === 'custom' && 'transport'].filter(Boolean);
+    const start =
+      options.length > 0
+        ? `call \`openBank({ config: '${config}', ${options.join(', ')} })\` in your program`
+        : `run \`concordat node --config ${config}\``;
+    const advice = `compare ${ids} with every bank, over a different channel than the files; then ${start}`;
+    printConsortium(flags, inForce, { bank, config }, advice);
+  }
+
+  /** Creates the folder of each partition's node and `partitions.json`, and prints what to do next. */
+  async finishPartitions(manifests: readonly Manifest[], agreed: AgreedConfig): Promise<void> {
     const { flags, path } = this;
-    const { bank, data, passwordFile } = flags;
+    const { bank } = flags;
+    for (const [index, manifest] of manifests.entries()) {
+      const shift = (address: string): string => partitionAddress(address, index);
+      const own = {
+        data: flags.data?.replaceAll('{partition}', String(index)),
+        listen: flags.listen && shift(flags.listen),
+        http: flags.http && shift(flags.http),
+      };
+      const peers =
+        agreed.peers && Object.fromEntries(Object.entries(agreed.peers).map(([id, at]) => [id, shift(at)]));
+      await this.#writeNode(partitionConfig(path, index), own, genesisConfiguration(manifest), {
+        ...agreed,
+        peers,
+      });
+    }
+    const first = manifests[0]!;
+    const config = this.#config;
+    writeOnce(
+      config,
+      { bank, count: manifests.length, consortiumId: toHex(first.consortiumId) },
+      OTHER_SETUP,
+    );
+    const advice = `compare the id with every bank, over a different channel than the files; then run \`concordat partitions worker --folder ${path}\``;
+    printConsortium(flags, genesisConfiguration(first), { bank, config }, advice);
+  }
+
+  /** Creates the store of one node, and writes its manifests and its configuration file `config`. */
+  async #writeNode(
+    config: string,
+    { data, listen, http }: Partial<Record<'data' | 'listen' | 'http', string | undefined>>,
+    inForce: ConsortiumConfiguration,
+    agreed: AgreedConfig,
+    reconfigurations: readonly unknown[] = [],
+  ): Promise<void> {
+    const { bank, passwordFile } = this.flags;
+    const path = dirname(config);
     const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
     for (const folder of ['state', 'successors'])
@@ -400,34 +497,36 @@ class NewNodeFolder {
         OTHER_SETUP,
       );
     writeOnce(join(path, 'manifest.json'), manifestDocument(genesis!.manifest), OTHER_SETUP);
-    const config = this.#config;
-    const isCustom = agreed.transport === 'custom';
     const document = {
       bank,
       keys: {
-        keystore: `${bank}.keystore.json`,
+        keystore: relative(path, this.exchange.files.keystore),
         passwordFile: passwordFile && resolve(passwordFile),
         ...this.#limit,
       },
       transport: agreed.transport,
-      ...(!isCustom && { listen: flags.listen ?? agreed.peers?.[bank], peers: agreed.peers }),
+      ...(agreed.transport !== 'custom' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
       data: data && { source: isUrl(data) ? data : resolve(data) },
       epochs: agreed.epochs,
       replication: agreed.replication,
       proofKeys: agreed.proofKeys,
-      http: flags.http && { listen: flags.http, tokenFile: 'token' },
+      http: http && { listen: http, tokenFile: 'token' },
     };
     writeOnce(config, document, OTHER_SETUP);
-    const ids = later.length > 0 ? 'both ids' : 'the id';
-    const lacksRecords = !data && (matches || (manifest.hasTable && (agreed.epochs || !agreed.replication)));
-    const options = [lacksRecords && 'records', isCustom && 'transport'].filter(Boolean);
-    const start =
-      options.length > 0
-        ? `call \`openBank({ config: '${config}', ${options.join(', ')} })\` in your program`
-        : `run \`concordat node --config ${config}\``;
-    const advice = `compare ${ids} with every bank, over a different channel than the files; then ${start}`;
-    printConsortium(flags, inForce, { bank, config }, advice);
   }
+}
+
+/** Refuses the folder of a node that has a manifest and no write-ahead log. */
+function expectNoLostLog(config: string): void {
+  const folder = dirname(config);
+  const firstEpochs = [0, ...epochsWith(join(folder, 'successors'), 'succession')];
+  if (
+    existsSync(join(folder, 'manifest.json')) &&
+    !firstEpochs.some((first) => hasLog(join(folder, 'state'), first))
+  )
+    usageError(
+      `${folder} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
+    );
 }
 
 interface ChangeFlags extends JsonFlag {

@@ -86,6 +86,10 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/sign.js'),
   },
   node: { summary: 'Set up, check and run the node of one bank.', load: () => import('./commands/node.js') },
+  partitions: {
+    summary: 'Run the partitions of a bank’s table on Temporal workers.',
+    load: () => import('./commands/partitions.js'),
+  },
   breaks: {
     summary: 'List, assign, resolve and override a bank’s breaks.',
     load: () => import('./commands/breaks.js'),

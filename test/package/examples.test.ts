@@ -3,8 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { build, concordat, ROOT } from '../cli/built.js';
-import { Folder } from '../cli/folder.js';
+import { build, ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 
 const run = promisify(execFile);
@@ -123,21 +122,6 @@ describe('the examples', () => {
     const printed = await ran('examples/own-transport/main.mjs');
     const sealed = ['east', 'north', 'south', 'west'].map((bank) => `${bank} sealed; 3 executors signed\n`);
     expect(printed).toBe(`${sealed.join('')}1 result among 4 banks\n1  Ada  1200.00\n2  Grace  88.50\n`);
-  });
-
-  // Seventeen processes, with the decoders: half a minute of processor.
-  it('partitions: eight processes read one DuckDB file, and the seal over their seals verifies', {
-    timeout: 600_000,
-  }, async ({ onTestFinished }) => {
-    const folder = new Folder();
-    onTestFinished(() => folder.remove());
-    const printed = await ran('examples/partitions/main.mjs', folder.path);
-    expect(new Set(printed.match(/process \d+: 100 rows; 5 breaks, in amount at west$/gm)).size).toBe(8);
-    const { stdout } = await concordat(
-      folder.path,
-      ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
-    );
-    expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
   });
 
   it('library: on a wide-area network and under a strategy of its own, no guarantee is violated', () => {

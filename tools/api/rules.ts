@@ -22,6 +22,7 @@ const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/sources/postgres': ['openPostgres'],
   'concordat/sqlite': ['SqliteStore'],
   'concordat/libp2p': ['libp2pTransport'],
+  'concordat/temporal': ['runEpoch'],
   'concordat/zk': ['openProver'],
   'concordat/sim': ['simulate', 'defineAdversary'],
 };

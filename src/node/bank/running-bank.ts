@@ -35,8 +35,8 @@ import { decisionCalls, logCalls, type ReplicationLookup } from './replication-c
 import { ResultStore } from './result-store.js';
 import type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './types.js';
 
-/** The options that only the command line has. */
-interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until'> {
+/** The options that only the command line and Temporal's workers have. */
+interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until' | 'awaitsAll'> {
   /** The terminal on which a password may be asked for. */
   readonly terminal?: KeystoreTerminal;
 }
@@ -96,6 +96,7 @@ export class RunningBank implements BankHandle {
     this.#service = new NodeService(setup, this.#log, {
       once: command.once,
       until: command.until,
+      awaitsAll: command.awaitsAll,
       log: options.writeAheadLog,
       onError: (error) => this.#report(error),
       onChange: () => this.#events.emit('change'),

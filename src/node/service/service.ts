@@ -48,6 +48,11 @@ export interface ServiceOptions {
   readonly once?: boolean | undefined;
   /** The last epoch to request. The node stops when it is sealed. */
   readonly until?: number | undefined;
+  /**
+   * Whether a stopping node also waits, for up to `stopMs`, for the banks that are not linked and may lack the last
+   * seal. Where nodes run only during an epoch, a bank that restarts would otherwise find nobody to ask for it.
+   */
+  readonly awaitsAll?: boolean | undefined;
   /** The expected state of the write-ahead log when the store is first opened. */
   readonly log?: LogState | undefined;
   /** Receives the errors that the service waits out or retries. It must not throw. */
@@ -284,8 +289,10 @@ export class NodeService {
     );
     for (const collector of connected.collectors) await collector.tick(session.epoch);
     const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));
-    if (this.#stopAt !== null)
-      return performance.now() >= this.#stopAt || !(isCollecting || session.isNeeded);
+    if (this.#stopAt !== null) {
+      const isAwaiting = this.options.awaitsAll && session.isAnyBankBehind;
+      return performance.now() >= this.#stopAt || !(isCollecting || session.isNeeded || isAwaiting);
+    }
     // This is the only place where a running node leaves its manifest.
     if (session.mayLeave && !isCollecting)
       await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration(connected));

@@ -129,6 +129,12 @@ export class Session {
     return this.barrier.isNeeded(now());
   }
 
+  /** Whether some bank, linked or not, has yet to announce that it has the last seal. */
+  get isAnyBankBehind(): boolean {
+    const { statuses } = this.barrier.board;
+    return this.consortium.manifest.banks.some((_, bank) => (statuses.get(bank)?.epoch ?? 0) < this.epoch);
+  }
+
   /** Whether the handshake allows the node to close its links under this manifest. */
   get mayLeave(): boolean {
     return this.barrier.mayLeave(now());

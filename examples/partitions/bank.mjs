@@ -1,0 +1,20 @@
+// Runs one epoch of a bank's eight partitions on two Temporal workers, and prints the root over their seals.
+// It needs Temporal's packages and a server, such as `temporal server start-dev`. For each of the four banks in
+// consortium.json, with a file that has the columns id and amount, run at the same time:
+//
+//   npx concordat node init examples/partitions/consortium.json --bank north --data north.csv --password-file password
+//   node examples/partitions/bank.mjs north 0 [ADDRESS]
+import { runEpoch, runWorker } from 'concordat/temporal';
+
+const [folder, epoch, address] = process.argv.slice(2);
+
+// A real bank runs `concordat partitions worker` on each of its machines instead.
+const stop = new AbortController();
+const workers = [1, 2].map(() => runWorker({ folder, address, signal: stop.signal }));
+try {
+  const { root, file } = await runEpoch({ folder, address, epoch: Number(epoch) });
+  console.log(`${file} has the root ${root}`);
+} finally {
+  stop.abort();
+  await Promise.all(workers);
+}

@@ -1,0 +1,56 @@
+import type { Command } from 'commander';
+import { readConfig } from '../../node/service/config.js';
+import { partitionConfig, readPartitionedBank } from '../../node/setup/partitions.js';
+import { runEpoch } from '../../node/temporal/run-epoch.js';
+import { runWorker } from '../../node/temporal/run-worker.js';
+import type { TemporalOptions } from '../../node/temporal/sdk.js';
+import { openLogger } from '../node-logger.js';
+import { wholeNumber } from '../options.js';
+import { type JsonFlag, printLines, warn, withJsonFailure } from '../output.js';
+
+const HELP = `
+\`concordat node init\` creates the folder if consortium.json has "partitions".
+TEMPORAL_API_KEY gives the service's API key. See docs/guides/partitions.md.`;
+
+interface RunFlags extends TemporalOptions, JsonFlag {
+  readonly epoch: number;
+  readonly parallel?: number;
+  readonly timeout: number;
+}
+
+/** `concordat partitions`: runs the partitions of one bank on Temporal. */
+export function define(command: Command): void {
+  command.addHelpText('after', HELP);
+  const connecting = (name: string): Command =>
+    command
+      .command(name)
+      .option('--folder <folder>', 'the bank’s folder, which all its workers share', '.')
+      .option('--address <host:port>', 'the bank’s Temporal service', 'localhost:7233')
+      .option('--namespace <name>', 'the Temporal namespace', 'default')
+      .option('--tls', 'connect with TLS');
+  connecting('worker')
+    .description('Run partitions for Temporal until stopped, and log JSON lines.')
+    .action(work);
+  connecting('run')
+    .description('Run an epoch of all partitions, and combine their seals.')
+    .requiredOption('--epoch <n>', 'the epoch, the same at all banks', wholeNumber(0))
+    .option('--parallel <n>', 'the most partitions at once (default: all)', wholeNumber(1))
+    .option('--timeout <seconds>', 'give a partition up after this time', wholeNumber(1, 10 ** 7), 3600)
+    .option('--json', 'print the result as JSON')
+    .action((flags: RunFlags) => withJsonFailure(flags, () => run(flags)));
+}
+
+const apiKey = (): string | undefined => process.env.TEMPORAL_API_KEY || undefined;
+
+async function work(flags: TemporalOptions): Promise<void> {
+  const { folder } = readPartitionedBank(flags.folder);
+  const logger = openLogger(readConfig(partitionConfig(folder, 0)).valid, 1);
+  await runWorker({ ...flags, apiKey: apiKey(), logger });
+}
+
+async function run(flags: RunFlags): Promise<void> {
+  const result = await runEpoch({ ...flags, apiKey: apiKey(), timeoutMs: 1000 * flags.timeout });
+  const { epoch, root, file, incomplete } = result;
+  if (incomplete.length > 0) warn(`this bank lacks the sealed result of partitions ${incomplete.join(', ')}`);
+  printLines(flags, result, [`epoch ${epoch} is sealed in all partitions, under the root ${root}: ${file}`]);
+}

@@ -1,0 +1,103 @@
+/**
+ * The folder of a bank whose table is partitioned. It has one keystore, a node's folder `partitions/N` for each
+ * partition, the seals over seals in `seals`, and `partitions.json`, which marks the setup as finished.
+ */
+
+import { join, resolve } from 'node:path';
+import * as v from 'valibot';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { integerIn } from '../../protocol/config/document-shapes.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { manifestDigest } from '../../protocol/config/manifest.js';
+import { readSetupDocument } from '../../protocol/config/setup-documents.js';
+import { partitionBodies } from '../../protocol/seal/partitions.js';
+import { assemblePartitions, signPartitions } from '../../protocol/tasks/partition-setup.js';
+import { asInput, inputError, usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { epochFolder } from '../ledger/files.js';
+import { parseHostPort } from '../service/config.js';
+import { writeOnce } from './bank-files.js';
+import { awaitFile, OTHER_SETUP } from './exchange.js';
+
+const summaryShape = v.strictObject({ bank: v.string(), count: integerIn(1), consortiumId: v.string() });
+
+/** A partitioned bank: its folder, its name, the number of partitions, and the id of partition 0's manifest in hex. */
+export type PartitionedBank = v.InferOutput<typeof summaryShape> & { readonly folder: string };
+
+/** Returns the path of the file that describes a partitioned bank. */
+export const partitionsFile = (folder: string): string => join(folder, 'partitions.json');
+
+/** Returns the path of a partition's `node.json`. */
+export const partitionConfig = (folder: string, partition: number): string =>
+  join(folder, 'partitions', String(partition), 'node.json');
+
+/** Returns the path of an epoch's seal over seals. */
+export const combinedSealFile = (folder: string, epoch: number): string =>
+  `${epochFolder(join(folder, 'seals'), epoch)}.json`;
+
+/** @throws `INPUT_UNREADABLE` */
+export function readPartitionedBank(folder: string): PartitionedBank {
+  const file = partitionsFile(folder);
+  const summary = readJson(file);
+  if (!v.is(summaryShape, summary)) inputError(file, 'it is not the file that `concordat node init` wrote');
+  return { ...summary, folder: resolve(folder) };
+}
+
+/** Returns the address of a partition, whose port is that of partition 0 plus its index. */
+export const partitionAddress = (address: string, partition: number): string =>
+  address.replace(/\d+$/, (port) => String(Number(port) + partition));
+
+/**
+ * Checks that `count` consecutive ports fit behind each of these addresses, which are given by name.
+ * @throws `USAGE_INVALID`
+ */
+export function expectPortRanges(
+  addresses: Readonly<Record<string, string | undefined>>,
+  count: number,
+): void {
+  const ranges = Object.entries(addresses).flatMap(([name, address]) => {
+    const parsed = address === undefined ? null : parseHostPort(address);
+    return parsed ? [{ name, ...parsed }] : [];
+  });
+  for (const { name, host, port } of ranges) {
+    const last = port + count - 1;
+    const need = `${count} partitions need the ports ${port} to ${last} for ${name}`;
+    if (last > 65_535) usageError(`${need}, and the highest port is 65535`);
+    const other = ranges.find(
+      (each) => each.name !== name && each.host === host && each.port >= port && each.port <= last,
+    );
+    if (other) usageError(`${need}, which include that of ${other.name}`);
+  }
+}
+
+/**
+ * Runs the fourth round of a setup, in which each bank signs the manifests of all partitions. Returns these manifests.
+ * @param first the manifest of partition 0
+ */
+export async function exchangePartitions(
+  first: Manifest,
+  { bank, exchange, onStatus }: { bank: string; exchange: string; onStatus: (line: string) => void },
+  secrets: BankSecrets,
+): Promise<Manifest[]> {
+  const fileOf = (id: string): string => join(exchange, `${id}.partitions.json`);
+  writeOnce(fileOf(bank), signPartitions(first, secrets), OTHER_SETUP);
+  onStatus(`send ${fileOf(bank)} to all`);
+  const digests = partitionBodies(first).map((body) => toHex(manifestDigest(body)));
+  const readSignatures = (id: string): unknown[] => {
+    const file = fileOf(id);
+    const list = readJson(file);
+    const isOf = (json: unknown, partition: number): boolean => {
+      const document = asInput(file, () => readSetupDocument(json));
+      if (document.kind !== 'signature') return false;
+      return document.signature.id === id && toHex(document.signature.consortiumId) === digests[partition];
+    };
+    if (!Array.isArray(list) || list.length !== digests.length || !list.every(isOf))
+      inputError(file, `it is not the list of ${id}'s signatures on these ${digests.length} partitions`);
+    return list;
+  };
+  const signatures: unknown[] = [];
+  for (const { id } of first.banks)
+    signatures.push(...(await awaitFile(fileOf(id), () => readSignatures(id), onStatus)));
+  return assemblePartitions(first, signatures);
+}

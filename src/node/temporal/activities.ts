@@ -1,0 +1,135 @@
+/** The activities of a bank's workers. Temporal receives only the codes of errors, whose messages may quote a record. */
+
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ApplicationFailure, Context } from '@temporalio/activity';
+import { WithStartWorkflowOperation } from '@temporalio/client';
+import { loadBls } from '../../crypto/bls/load.js';
+import { manifestDocument } from '../../protocol/seal/documents.js';
+import { sealOverSeals } from '../../protocol/seal/verify-documents.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/files/formats.js';
+import { asOutput } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { replaceFile } from '../../system/output.js';
+import { builtProgram } from '../../system/thread.js';
+import { epochFolder } from '../ledger/files.js';
+import { readConfig } from '../service/config.js';
+import { errorFields, type NodeLog } from '../service/logger.js';
+import { genesisConfiguration, latestConfiguration, readManifestFile } from '../service/reconfiguration.js';
+import { readProgress } from '../service/result-writer.js';
+import { combinedSealFile, type PartitionedBank, partitionConfig } from '../setup/partitions.js';
+import { claimFolder } from './copy-guard.js';
+import type { LogLine } from './job-process.js';
+import type { Activities, CombinedSeal, SwapResult, TokenSwap } from './workflows.js';
+
+/** The time that a node is given to close before it is killed. */
+const CLOSE_TIMEOUT_MS = 60_000;
+
+/** Returns the activities of a bank. */
+export function createActivities(bank: PartitionedBank, log: NodeLog): Activities {
+  return {
+    runPartition: (partition, epoch) => asActivity(log, () => runPartition(bank, partition, epoch, log)),
+    combineSeals: (epoch) => asActivity(log, () => combineSeals(bank, epoch)),
+  };
+}
+
+/** Sends heartbeats while `work` runs, and keeps the messages of its errors out of Temporal. */
+async function asActivity<T>(log: NodeLog, work: () => Promise<T>): Promise<T> {
+  const context = Context.current();
+  const timer = setInterval(() => context.heartbeat(), context.info.heartbeatTimeoutMs! / 4);
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof ApplicationFailure) throw error;
+    const fields = errorFields(error);
+    log.write('error', 'activity failed', fields);
+    throw failure(fields.code);
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+/** Returns a failure that Temporal retries, because another worker or a later attempt may not have it. */
+const failure = (code: string, reason = 'the log of the worker says more'): ApplicationFailure =>
+  ApplicationFailure.retryable(`${code}: ${reason}`, code);
+
+async function runPartition(bank: PartitionedBank, partition: number, epoch: number, log: NodeLog) {
+  const { client, info, cancellationSignal } = Context.current();
+  // The arguments come from Temporal, and become part of a path.
+  if (![partition, epoch].every((each) => Number.isSafeInteger(each) && each >= 0) || partition >= bank.count)
+    throw ApplicationFailure.nonRetryable('there is no such partition or epoch', 'USAGE_INVALID');
+  const config = partitionConfig(bank.folder, partition);
+  const { directory } = readConfig(config).orThrow();
+  const workflowId = `${info.taskQueue}-folder-${partition}`;
+  const swap = (request: TokenSwap): Promise<SwapResult> =>
+    client.withAbortSignal(cancellationSignal, () =>
+      client.workflow.executeUpdateWithStart('swap', {
+        args: [request],
+        startWorkflowOperation: new WithStartWorkflowOperation('concordatFolder', {
+          workflowId,
+          taskQueue: info.taskQueue,
+          args: [null],
+          workflowIdConflictPolicy: 'USE_EXISTING',
+        }),
+      }),
+    );
+  // A state folder that is not mounted must not be created, nor become the registered one.
+  if (!existsSync(directory))
+    throw failure('LOG_MISSING', 'this worker has no state folder of the partition');
+  if (!(await claimFolder(directory, swap))) {
+    const reason = `this folder is not the one that was started last, according to the workflow ${workflowId}`;
+    log.write('error', 'folder is a copy', { partition, reason });
+    throw failure('FOLDER_COPIED', reason);
+  }
+  log.write('info', 'partition started', { partition, epoch, attempt: info.attempt });
+  let code = 'NODE_STOPPED';
+  await runNode(config, epoch, cancellationSignal, ({ level, event, fields }) => {
+    if (event === 'partition failed') code = String(fields.code);
+    log.write(level, event, { partition, ...fields });
+  });
+  if (readProgress(directory).published <= epoch) throw failure(code);
+}
+
+/** Runs a partition's node in a child process, and waits until that process has ended. */
+async function runNode(config: string, epoch: number, signal: AbortSignal, onLine: (line: LogLine) => void) {
+  signal.throwIfAborted();
+  const child = fork(builtProgram('node/temporal/job-process.js'), [config, String(epoch)], {
+    execArgv: [],
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+  });
+  child.on('message', (line) => onLine(line as LogLine));
+  let killer: NodeJS.Timeout | undefined;
+  const stop = (): void => {
+    child.kill('SIGTERM');
+    killer = setTimeout(() => child.kill('SIGKILL'), CLOSE_TIMEOUT_MS);
+  };
+  signal.addEventListener('abort', stop);
+  try {
+    await once(child, 'close');
+  } finally {
+    signal.removeEventListener('abort', stop);
+    clearTimeout(killer);
+  }
+}
+
+async function combineSeals({ folder, count }: PartitionedBank, epoch: number): Promise<CombinedSeal> {
+  const suite = defaultSuite(await loadBls());
+  const parts = [];
+  const incomplete: number[] = [];
+  for (let partition = 0; partition < count; partition++) {
+    const { manifest, successors, results } = readConfig(partitionConfig(folder, partition)).orThrow();
+    const genesis = genesisConfiguration(readManifestFile(manifest, suite));
+    const inForce = latestConfiguration(genesis, successors, suite, epoch);
+    const read = (name: string): unknown => readJson(join(epochFolder(results, epoch), name));
+    parts.push({ manifest: manifestDocument(inForce.manifest), seal: read('seal.json') });
+    if ((read('epoch.json') as { state?: unknown }).state !== 'complete') incomplete.push(partition);
+  }
+  const combined = await sealOverSeals(parts);
+  const file = combinedSealFile(folder, combined.epoch);
+  asOutput(file, () => mkdirSync(dirname(file), { recursive: true }));
+  replaceFile(file, jsonText(combined));
+  return { root: combined.root, incomplete };
+}

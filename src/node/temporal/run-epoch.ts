@@ -1,0 +1,107 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { usageError } from '../../system/errors.js';
+import { combinedSealFile, readPartitionedBank } from '../setup/partitions.js';
+import {
+  connectionOptions,
+  type TemporalError,
+  type TemporalOptions,
+  taskQueueOf,
+  throwUnavailable,
+  withPackages,
+} from './sdk.js';
+import type { concordatEpoch } from './workflows.js';
+
+/**
+ * The options of {@link runEpoch}.
+ *
+ * @category Temporal
+ * @experimental
+ */
+export interface RunEpochOptions extends TemporalOptions {
+  /** The epoch, counted from 0. All banks must give the same one. Earlier epochs that are not sealed run first. */
+  readonly epoch: number;
+  /** The most partitions that run at once on all workers together, by default all. All banks should give the same. */
+  readonly parallel?: number | undefined;
+  /** The time after which a partition is given up, including all retries. The default is one hour. */
+  readonly timeoutMs?: number | undefined;
+  /** The time without a heartbeat after which a partition is given to another worker. The default is 20 seconds. */
+  readonly heartbeatTimeoutMs?: number | undefined;
+}
+
+/**
+ * An epoch that is sealed in all partitions.
+ *
+ * @category Temporal
+ * @experimental
+ */
+export interface PartitionedEpoch {
+  /** The number of the epoch. */
+  readonly epoch: number;
+  /** The root of the seal over seals, which is the same at all banks. */
+  readonly root: string;
+  /** The path of the seal over seals, for `verifyPartitions`. */
+  readonly file: string;
+  /** The partitions of which this bank has the seal but not the sealed result, usually because it was late. */
+  readonly incomplete: readonly number[];
+}
+
+/**
+ * Runs one epoch of all partitions of a bank as a Temporal workflow, and waits for the seal over their seals. The
+ * bank's workers ({@link runWorker}) do the work, and a quorum of banks must run the same epoch at the same time.
+ *
+ * The workflow goes on if the caller ends. A second call for the same epoch waits for the running workflow, or
+ * else starts another, which keeps the partitions that are sealed.
+ *
+ * @throws {@link TemporalError}; `USAGE_INVALID`; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
+ * @example
+ * ```ts
+ * import { runEpoch } from 'concordat/temporal';
+ *
+ * try {
+ *   const { root } = await runEpoch({ folder: 'north', epoch: 0 });
+ *   console.info(root);
+ * } catch (error) {
+ *   // `concordat node init` has not made that folder yet.
+ *   console.log((error as { code: string }).code); // INPUT_UNREADABLE
+ * }
+ * ```
+ * @category Temporal
+ * @experimental
+ */
+export async function runEpoch(options: RunEpochOptions): Promise<PartitionedEpoch> {
+  const bank = readPartitionedBank(options.folder);
+  const { count } = bank;
+  const { namespace = 'default', epoch, parallel = count } = options;
+  const { timeoutMs = 3_600_000, heartbeatTimeoutMs = 20_000 } = options;
+  const request = { epoch, count, parallel, timeoutMs, heartbeatTimeoutMs };
+  for (const [name, value] of Object.entries(request)) {
+    const min = name === 'epoch' ? 0 : 1;
+    if (!Number.isSafeInteger(value) || value < min) usageError(`${name} must be a whole number from ${min}`);
+  }
+  const { Client, Connection, WorkflowFailedError } = await withPackages(import('@temporalio/client'));
+  const connection = await Connection.connect(connectionOptions(options)).catch((error) =>
+    throwUnavailable(options, error),
+  );
+  try {
+    const taskQueue = taskQueueOf(bank);
+    const { workflow } = new Client({ connection, namespace });
+    const { root, incomplete } = await workflow.execute<typeof concordatEpoch>('concordatEpoch', {
+      taskQueue,
+      workflowId: `${taskQueue}-epoch-${epoch}`,
+      workflowIdConflictPolicy: 'USE_EXISTING',
+      args: [request],
+    });
+    return { epoch, root, file: combinedSealFile(bank.folder, epoch), incomplete };
+  } catch (error) {
+    if (!(error instanceof WorkflowFailedError)) throwUnavailable(options, error);
+    let cause: Error = error;
+    while (cause.cause instanceof Error) cause = cause.cause;
+    throw new ConcordatError<TemporalError>(
+      { code: 'TEMPORAL_EPOCH_FAILED', epoch },
+      `epoch ${epoch} has no seal over seals: ${cause.message}`,
+      { cause: error },
+    );
+  } finally {
+    await connection.close();
+  }
+}

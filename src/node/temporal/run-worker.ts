@@ -1,0 +1,85 @@
+import { fileURLToPath } from 'node:url';
+import type { WorkflowBundle } from '@temporalio/worker';
+import { builtProgram } from '../../system/thread.js';
+import { type Logger, NodeLog } from '../service/logger.js';
+import { readPartitionedBank } from '../setup/partitions.js';
+import {
+  connectionOptions,
+  type TemporalOptions,
+  taskQueueOf,
+  throwUnavailable,
+  withPackages,
+} from './sdk.js';
+
+/**
+ * The options of {@link runWorker}.
+ *
+ * @category Temporal
+ * @experimental
+ */
+export interface RunWorkerOptions extends TemporalOptions {
+  /** Receives the logs of the partitions' nodes, with the field `partition`. Without it they are not logged. */
+  readonly logger?: Logger | undefined;
+  /** Stops the worker. Its partitions close, and Temporal gives them to other workers. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The bundled workflows. Bundling takes seconds, so the workers of one process share the result. */
+let bundle: Promise<WorkflowBundle> | undefined;
+
+/**
+ * Runs one of a bank's Temporal workers, until `signal` aborts or the process receives a stop signal. The worker
+ * runs each partition that it is given as a node in a child process, which takes the keystore's password from
+ * `keys.passwordFile` or `CONCORDAT_PASSWORD`.
+ *
+ * A worker may be killed at any time. Another one resumes its partitions from their write-ahead logs, but never
+ * while the old node may still run: a lock that a node left on another machine stays until a worker on that machine,
+ * or the operator, removes it.
+ *
+ * @throws {@link TemporalError}; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
+ * @category Temporal
+ * @experimental
+ */
+export async function runWorker(options: RunWorkerOptions): Promise<void> {
+  const { folder, namespace = 'default', logger, signal } = options;
+  const bank = readPartitionedBank(folder);
+  const log = new NodeLog(logger);
+  const { bundleWorkflowCode, DefaultLogger, NativeConnection, Worker } = await withPackages(
+    import('@temporalio/worker'),
+  );
+  const { createActivities } = await withPackages(import('./activities.js'));
+  const connection = await NativeConnection.connect(connectionOptions(options)).catch((error) =>
+    throwUnavailable(options, error),
+  );
+  try {
+    bundle ??= bundleWorkflowCode({
+      workflowsPath: fileURLToPath(builtProgram('node/temporal/workflows.js')),
+      logger: new DefaultLogger('ERROR'),
+    });
+    const taskQueue = taskQueueOf(bank);
+    const worker = await Worker.create({
+      connection,
+      namespace,
+      taskQueue,
+      workflowBundle: await bundle,
+      activities: createActivities(bank, log),
+      // The workflow limits how many partitions run. A limit here could keep back the one that the other banks wait in.
+      maxConcurrentActivityTaskExecutions: bank.count + 1,
+      // With a single poll each, the workers take turns, and so get about equally many partitions.
+      maxConcurrentActivityTaskPolls: 1,
+      stickyQueueScheduleToStartTimeout: '2s',
+    });
+    const stop = (): void => {
+      if (worker.getState() === 'RUNNING') worker.shutdown();
+    };
+    const running = worker.run();
+    log.write('info', 'worker started', { taskQueue });
+    signal?.addEventListener('abort', stop);
+    if (signal?.aborted) stop();
+    await running.finally(() => signal?.removeEventListener('abort', stop));
+  } catch (error) {
+    throwUnavailable(options, error);
+  } finally {
+    await connection.close();
+  }
+}

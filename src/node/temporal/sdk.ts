@@ -1,0 +1,86 @@
+/** Loads Temporal's optional packages, and defines what workers and clients have in common. */
+
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { PartitionedBank } from '../setup/partitions.js';
+
+const INSTALL =
+  'npm install @temporalio/activity@1.24.0 @temporalio/client@1.24.0 @temporalio/worker@1.24.0 @temporalio/workflow@1.24.0';
+
+/**
+ * The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`.
+ *
+ * @category Temporal
+ * @experimental
+ */
+export type TemporalError =
+  /** The optional packages are missing. `install` is the command that adds them. */
+  | { readonly code: 'TEMPORAL_PACKAGES'; readonly install: string }
+  /** The Temporal service cannot be reached, or refuses a call. */
+  | { readonly code: 'TEMPORAL_UNAVAILABLE'; readonly address: string }
+  /** The workflow failed or was cancelled. The message names each partition that has no seal. */
+  | { readonly code: 'TEMPORAL_EPOCH_FAILED'; readonly epoch: number };
+
+/**
+ * A partitioned bank and its Temporal service.
+ *
+ * @category Temporal
+ * @experimental
+ */
+export interface TemporalOptions {
+  /** The folder that `concordat node init` wrote. All workers must share it, and not have copies of it. */
+  readonly folder: string;
+  /** The `host:port` of the service, by default `localhost:7233`. */
+  readonly address?: string | undefined;
+  /** The namespace, by default `default`. All workers of a bank must always use the same one. */
+  readonly namespace?: string | undefined;
+  /** The API key of the service. It turns TLS on. */
+  readonly apiKey?: string | undefined;
+  /** True for TLS with the system's root certificates, or the certificates to use, in PEM. */
+  readonly tls?:
+    | boolean
+    | {
+        /** The root certificate of the service. */
+        readonly serverRootCACertificate?: Uint8Array;
+        /** The certificate and key for mutual TLS. */
+        readonly clientCertPair?: Readonly<Record<'crt' | 'key', Uint8Array>>;
+      }
+    | undefined;
+}
+
+/** Returns the bank's task queue. Banks and consortia that share a namespace get different ones. */
+export const taskQueueOf = ({ bank, consortiumId }: PartitionedBank): string =>
+  `concordat-${bank}-${consortiumId.slice(0, 16)}`;
+
+/**
+ * Returns a module that imports Temporal's packages.
+ * @throws `TEMPORAL_PACKAGES`
+ */
+export async function withPackages<T>(loading: Promise<T>): Promise<T> {
+  try {
+    return await loading;
+  } catch (cause) {
+    if ((cause as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+    throw new ConcordatError<TemporalError>(
+      { code: 'TEMPORAL_PACKAGES', install: INSTALL },
+      `partitions on Temporal need: ${INSTALL}`,
+      { cause },
+    );
+  }
+}
+
+/** Returns the options of a connection, as Temporal's clients and workers take them. */
+export const connectionOptions = ({ address = 'localhost:7233', apiKey, tls }: TemporalOptions) => ({
+  address,
+  ...(apiKey !== undefined && { apiKey }),
+  ...(tls !== undefined && { tls }),
+});
+
+/** Throws `TEMPORAL_UNAVAILABLE` for an error of Temporal's packages. */
+export function throwUnavailable(options: TemporalOptions, cause: unknown): never {
+  const { address } = connectionOptions(options);
+  throw new ConcordatError<TemporalError>(
+    { code: 'TEMPORAL_UNAVAILABLE', address },
+    `the Temporal service at ${address} cannot be used: ${(cause as Error).message}`,
+    { cause },
+  );
+}

@@ -1,0 +1,97 @@
+/**
+ * The workflows. Temporal bundles this file and replays it in a sandbox, so it must be deterministic and import
+ * nothing else. Temporal stores every argument, result and error message, so none of them may contain a record.
+ */
+
+import {
+  ActivityFailure,
+  ApplicationFailure,
+  allHandlersFinished,
+  condition,
+  continueAsNew,
+  defineUpdate,
+  isCancellation,
+  proxyActivities,
+  setHandler,
+  workflowInfo,
+} from '@temporalio/workflow';
+
+/** The argument of {@link concordatEpoch}. */
+export interface EpochRequest {
+  readonly epoch: number;
+  readonly count: number;
+  readonly parallel: number;
+  readonly timeoutMs: number;
+  readonly heartbeatTimeoutMs: number;
+}
+
+/** The result of {@link concordatEpoch}. */
+export interface CombinedSeal {
+  readonly root: string;
+  readonly incomplete: readonly number[];
+}
+
+/** The activities of a bank. Both can be repeated at any time. */
+export interface Activities {
+  /** Runs a partition's node until it has the seal of an epoch. */
+  runPartition(partition: number, epoch: number): Promise<void>;
+  /** Verifies the seals of all partitions, and writes the seal over them. */
+  combineSeals(epoch: number): Promise<CombinedSeal>;
+}
+
+/** Runs one epoch of all partitions at one bank, and makes the seal over their seals. */
+export async function concordatEpoch(request: EpochRequest): Promise<CombinedSeal> {
+  const { epoch, count, parallel, timeoutMs, heartbeatTimeoutMs } = request;
+  const { runPartition, combineSeals } = proxyActivities<Activities>({
+    scheduleToCloseTimeout: timeoutMs,
+    heartbeatTimeout: heartbeatTimeoutMs,
+    // The other banks wait for this one only briefly, so the pauses between attempts stay short.
+    retry: { initialInterval: '1s', maximumInterval: '10s' },
+  });
+  const failures: string[] = [];
+  let next = 0;
+  // A partition needs a quorum of banks at the same time. Each bank takes the partitions in ascending order,
+  // because banks that chose freely could wait for each other in different partitions forever.
+  const runInOrder = async (): Promise<void> => {
+    while (next < count) {
+      const partition = next++;
+      try {
+        await runPartition(partition, epoch);
+      } catch (error) {
+        if (isCancellation(error) || !(error instanceof ActivityFailure)) throw error;
+        // The remaining partitions still run, because the other banks may need this one for their quorum.
+        failures.push(`partition ${partition}: ${rootCause(error).message}`);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(parallel, count) }, runInOrder));
+  if (failures.length > 0) throw ApplicationFailure.nonRetryable(failures.join('; '));
+  return combineSeals(epoch);
+}
+
+const rootCause = (error: Error): Error => (error.cause instanceof Error ? rootCause(error.cause) : error);
+
+/** A request to make `next` the current token, from a folder that contains the tokens `held`. */
+export interface TokenSwap {
+  readonly held: readonly string[];
+  readonly next: string;
+}
+
+/** The answer to a {@link TokenSwap}. `previous` is null for the first one. */
+export interface SwapResult {
+  readonly isAccepted: boolean;
+  readonly previous: string | null;
+}
+
+/** Holds the current token of one partition's folder, for `copy-guard.ts`. It never ends, so it never expires. */
+export async function concordatFolder(initial: string | null): Promise<void> {
+  let current = initial;
+  setHandler(defineUpdate<SwapResult, [TokenSwap]>('swap'), ({ held, next }) => {
+    const previous = current;
+    const isAccepted = previous === null || held.includes(previous);
+    if (isAccepted) current = next;
+    return { isAccepted, previous };
+  });
+  await condition(() => workflowInfo().continueAsNewSuggested && allHandlersFinished());
+  await continueAsNew<typeof concordatFolder>(current);
+}

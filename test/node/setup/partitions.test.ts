@@ -1,0 +1,62 @@
+import { chmodSync, existsSync, rmSync } from 'node:fs';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { inspectNode } from '../../../src/node/service/inspect.js';
+import { expectPortRanges } from '../../../src/node/setup/partitions.js';
+import { build, concordat, refusal } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+import { textOf } from '../../package/documents.js';
+
+const BANKS = { north: 'north:7400', south: 'south:7400', east: 'east:7400', west: '[::1]:7400' };
+
+function consortium(terms: object) {
+  const folder = new Folder();
+  onTestFinished(() => folder.remove());
+  folder.write('schema.json', textOf('examples/partitions/schema.json'));
+  folder.write('consortium.json', { schema: 'schema.json', banks: BANKS, records: 100, ...terms });
+  chmodSync(folder.write('password', 'correct horse battery'), 0o600);
+  const options = '--data part-{partition}.csv --password-file password --kdf-cost 10 --json'.split(' ');
+  const init = (bank: string) =>
+    concordat(folder.path, 'node', 'init', 'consortium.json', '--bank', bank, ...options);
+  return { folder, init };
+}
+
+beforeAll(build);
+
+describe('node init with partitions', { timeout: 120_000 }, () => {
+  it('creates a valid node for each range under the private profile, and never replaces a lost log', async () => {
+    const { folder, init } = consortium({ partitions: ['100', '200'] });
+    for (const { stdout } of await Promise.all(Object.keys(BANKS).map(init)))
+      expect(JSON.parse(stdout)).toMatchObject({ profile: 'private' });
+    const { setup, problems } = await inspectNode(folder.at('north/partitions/2/node.json'), {});
+    expect(problems).toEqual([]);
+    expect(await setup!.keyring.shareOf(setup!.consortium)).toHaveLength(32);
+    expect(setup!.consortium.manifest.schema.partition).toEqual({
+      index: 2,
+      count: 3,
+      bounds: ['100', '200'],
+    });
+    expect(setup!.config).toMatchObject({
+      listen: 'north:7402',
+      peers: { west: '[::1]:7402' },
+      data: { source: expect.stringMatching(/part-2\.csv$/) },
+    });
+    // Such a node would be a second copy of partition 0.
+    expect(existsSync(folder.at('north/node.json'))).toBe(false);
+
+    for (const name of ['partitions.json', 'partitions/1/state'])
+      rmSync(folder.at(`north/${name}`), { recursive: true });
+    expect(refusal(await init('north'), 2)).toContain('has a manifest and no log');
+  });
+
+  it('refuses hash partitions under the private profile before it writes anything, and says why', async () => {
+    const { folder, init } = consortium({ partitions: 8 });
+    expect(refusal(await init('north'), 2)).toContain('rule out all but 1 in 8 guesses');
+    expect(existsSync(folder.at('north'))).toBe(false);
+  });
+
+  it('refuses ranges of ports that overlap or are too high', () => {
+    expectPortRanges({ a: 'host:7400', b: 'host:7408', c: 'other:7401' }, 8);
+    expect(() => expectPortRanges({ a: 'host:7407', b: 'host:7400' }, 8)).toThrow('include that of a');
+    expect(() => expectPortRanges({ a: 'host:65529' }, 8)).toThrow('the highest port');
+  });
+});
