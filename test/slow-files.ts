@@ -92,6 +92,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/model/removals.test.ts',
   'test/node/key-derivation.test.ts',
   'test/node/killed.test.ts',
+  'test/node/setup/partitions.test.ts',
+  'test/node/temporal/workers.test.ts',
   'test/node/transport/conformance.test.ts',
   'test/node/transport/hostile.test.ts',
   'test/node/transport/pipe/conformance.test.ts',

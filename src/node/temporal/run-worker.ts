@@ -77,8 +77,6 @@ export async function runWorker(options: RunWorkerOptions): Promise<void> {
     signal?.addEventListener('abort', stop);
     if (signal?.aborted) stop();
     await running.finally(() => signal?.removeEventListener('abort', stop));
-  } catch (error) {
-    throwUnavailable(options, error);
   } finally {
     await connection.close();
   }

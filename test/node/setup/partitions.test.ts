@@ -2,7 +2,7 @@ import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
-import { build, concordat, refusal } from '../../cli/built.js';
+import { build, concordat, concurrently, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 
@@ -16,7 +16,7 @@ function consortium(terms: object) {
   chmodSync(folder.write('password', 'correct horse battery'), 0o600);
   const options = '--data part-{partition}.csv --password-file password --kdf-cost 10 --json'.split(' ');
   const init = (bank: string) =>
-    concordat(folder.path, 'node', 'init', 'consortium.json', '--bank', bank, ...options);
+    [folder.path, 'node', 'init', 'consortium.json', '--bank', bank, ...options] as const;
   return { folder, init };
 }
 
@@ -25,7 +25,7 @@ beforeAll(build);
 describe('node init with partitions', { timeout: 120_000 }, () => {
   it('creates a valid node for each range under the private profile, and never replaces a lost log', async () => {
     const { folder, init } = consortium({ partitions: ['100', '200'] });
-    for (const { stdout } of await Promise.all(Object.keys(BANKS).map(init)))
+    for (const { stdout } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
       expect(JSON.parse(stdout)).toMatchObject({ profile: 'private' });
     const { setup, problems } = await inspectNode(folder.at('north/partitions/2/node.json'), {});
     expect(problems).toEqual([]);
@@ -45,12 +45,12 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
 
     for (const name of ['partitions.json', 'partitions/1/state'])
       rmSync(folder.at(`north/${name}`), { recursive: true });
-    expect(refusal(await init('north'), 2)).toContain('has a manifest and no log');
+    expect(refusal(await concordat(...init('north')), 2)).toContain('has a manifest and no log');
   });
 
   it('refuses hash partitions under the private profile before it writes anything, and says why', async () => {
     const { folder, init } = consortium({ partitions: 8 });
-    expect(refusal(await init('north'), 2)).toContain('rule out all but 1 in 8 guesses');
+    expect(refusal(await concordat(...init('north')), 2)).toContain('rule out all but 1 in 8 guesses');
     expect(existsSync(folder.at('north'))).toBe(false);
   });
 

@@ -11,7 +11,7 @@ import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { runEpoch, runWorker } from '../../../src/node/temporal/index.js';
 import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { verifyPartitions } from '../../../src/verify.js';
-import { build, concordat, ROOT } from '../../cli/built.js';
+import { build, concurrently, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort } from '../../ports.js';
@@ -108,7 +108,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(
-      BANKS.map((bank) => concordat(folder.path, ...init, '--bank', bank, '--data', `${bank}.csv`)),
+      BANKS.map((bank) => concurrently(folder.path, ...init, '--bank', bank, '--data', `${bank}.csv`)),
     );
     cpSync(folder.at('north'), folder.at('copy'), { recursive: true });
     for (let partition = 0; partition < 8; partition++)
@@ -134,7 +134,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     const epochs = Promise.all([
       runEpoch({ folder: folder.at('north'), address, epoch: 0, heartbeatTimeoutMs: 5000 }),
       runEpoch({ folder: folder.at('south'), address, epoch: 0 }),
-      concordat(
+      concurrently(
         folder.path,
         ...`partitions run --folder east --epoch 0 --json --address ${address}`.split(' '),
       ),
