@@ -2,6 +2,7 @@ import { expectKnownOptions, expectSchema, optionError, signalOption } from './d
 import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
 import { type ColumnStatistics, statisticsByName } from './data/outcome/named-statistics.js';
 import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
+import { resultRows } from './data/outcome/result.js';
 import type { Dataset } from './data/records/dataset.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import type { ReconcileProgress } from './protocol/local/local-run.js';
@@ -148,7 +149,11 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   const result = shownResult(record, ids, setup.reportOf ?? null);
   return {
     agreement: result !== null,
-    ...reconciledTable(schema, result?.shown ?? { rows: [], breaks: [], explanations: [] }),
+    ...reconciledTable(
+      schema,
+      result?.shown ?? { breaks: [], explanations: [] },
+      result ? resultRows(result.outcome) : [],
+    ),
     manifest: documents.manifestDocument(consortium.manifest),
     seal: result && documents.sealDocument(consortium.manifest, result.seal),
     statistics: statisticsByName(schema, result?.outcome.statistics ?? null),

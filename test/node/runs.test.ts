@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
+import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { RunFiles } from '../../src/node/storage/run-files.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
@@ -23,7 +24,7 @@ const endOf = (call: Promise<SealedOutput>): Promise<unknown> =>
   call.then(
     ({ seal, outcome }) => [
       seal.header.run,
-      outcome?.rows.find(({ values }) => values[0] === 20n)?.values[1],
+      (outcome ? sortedRows(outcome) : undefined)?.find(({ values }) => values[0] === 20n)?.values[1],
     ],
     (error) => (isConcordatError(error) ? error.code : error),
   );

@@ -247,11 +247,7 @@ function receiptOfAbsence({ consortium, record }: Epoch) {
   const signatures = upTo(VICTIMS).flatMap(
     (bank) => signRoot(manifest, seal, bank, keys[bank]!, suite) ?? [],
   );
-  const issuer = new ReceiptIssuer(
-    { manifest, seal, rows: outcome!.rows, tree: outcome!.tree! },
-    signatures,
-    suite,
-  );
+  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   const account = unused[record.epoch % unused.length]!;
   const transcript = manifest.oprf ? transcriptOf(consortium, keyDigestOf(account)) : undefined;
   return issuer.receipt([`${account}`], { absence: true, transcript });

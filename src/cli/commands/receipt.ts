@@ -51,7 +51,7 @@ export function define(command: Command): void {
     .option('--manifest <file>', 'the manifest (default: manifest.json in the folder)')
     .option(
       '--absent',
-      'allow a proof of absence; under the shared profile it lets its reader guess up to four neighbouring keys',
+      'allow a proof of absence; under the shared profile it lets its reader guess up to six neighbouring keys',
     )
     .option(
       '--node <config>',
@@ -108,7 +108,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   if (manifest.schema.matching) usageError('--key: these parties match rows and have no table; give --match');
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
-  const result = asVerification(table, readResult(manifest.schema, table));
+  const result = asVerification(table, readResult(manifest, table));
   const issuer = asVerification(
     folder,
     () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
@@ -119,11 +119,11 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
     undecided: manifest.oprf
-      ? 'It shows no values, and only the OPRF output of this key.'
-      : 'It shows no values; its reader can compute the id of any key in this epoch.',
+      ? `It shows no values, and only the OPRF output of this key${receipt.gap ? ' and of two neighbours' : ''}.`
+      : `It shows no values; its reader can compute the id of any key in this epoch${receipt.gap ? ', and guess two neighbouring keys' : ''}.`,
     absent: manifest.oprf
       ? 'It shows the OPRF outputs of neighbouring keys, against which its reader cannot test guesses.'
-      : 'It lets its reader guess up to four neighbouring keys, but none of their values.',
+      : 'It lets its reader guess up to six neighbouring keys, but none of their values.',
   }[receipt.claim.state];
   printLines(flags, { ...json, file: out }, [
     `${out}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.`,

@@ -337,7 +337,7 @@ function outputFiles(
   files.set('explain.jsonl', explainJsonl(schema, explanations));
   files.set('seal.json', jsonText(outcome.seal));
   files.set('manifest.json', jsonText(outcome.manifest));
-  files.set(TREE_FILE, treeJson(schema, rows, outcome.tree!, tableStyle));
+  files.set(TREE_FILE, treeJson(outcome.tree!, tableStyle));
   files.set(SIGNERS_FILE, signaturesJson(outcome.manifest.banks, outcome.rootSignatures ?? []));
   const page = reportPage({
     title: schema.name,

@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { countRows } from '../../data/outcome/result.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import {
@@ -302,9 +303,13 @@ export function verifySealedTable(
   file: string,
   treeFile?: string,
 ): { file: string; rows: number; undecidedKeys: number } {
-  const result = asVerification(file, readResult(manifest.schema, file, treeFile));
-  asVerification(file, () => sealedTree({ manifest, seal, ...result }));
-  return { file, rows: result.rows.length, undecidedKeys: result.tree.undecided.length };
+  const result = asVerification(file, readResult(manifest, file, treeFile));
+  asVerification(file, () => sealedTree({ seal, ...result }));
+  return {
+    file,
+    rows: countRows(result),
+    undecidedKeys: result.list.undecidedIds.length + result.list.undecidedRows.length,
+  };
 }
 
 /**

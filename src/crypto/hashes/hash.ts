@@ -67,13 +67,13 @@ export const HASH_DOMAINS = [
   'value',
   /** The link from the next epoch to this one: epoch, value and result root. */
   'parent',
-  /** The subroot in the last leaf of the result tree: the result's salt, totals and opened statistics. */
+  /** The subroot in the last leaf of a result's list: the result's salt, totals and opened statistics. */
   'result',
-  /** A result row that is not a complete record: the schema's digest and the decided fields. */
+  /** A row of a result's list: the schema's digest and the decided fields. */
   'result-row',
   /**
-   * One part: a secret derived from the result's salt. Two: the salt of one leaf of the result tree, from
-   * that secret and an index.
+   * One part: a secret derived from the result's salt. Two: the salt of one leaf of the list, from
+   * that secret and an index, or the salt of the base's changes, from the result's salt and "base".
    */
   'result-salt',
   /** A leaf of the result tree: its salt and content. */

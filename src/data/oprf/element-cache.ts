@@ -230,15 +230,17 @@ class OprfRecords implements RecordStorage {
   }
 
   entry(row: number): Entry {
-    const { plain, table, tableRows } = this;
-    if (!this.#entries.has(row)) {
-      const elements = concatBytes(
-        table.element(tableRows[2 * row]!),
-        table.element(tableRows[2 * row + 1]!),
-      );
-      this.#entries.set(row, { ...entryAt(plain.schema, this, row), oprfElements: elements });
-    }
+    if (!this.#entries.has(row))
+      this.#entries.set(row, {
+        ...entryAt(this.plain.schema, this, row),
+        oprfElements: this.oprfElements(row),
+      });
     return this.#entries.get(row)!;
+  }
+
+  oprfElements(row: number): Uint8Array {
+    const { table, tableRows } = this;
+    return concatBytes(table.element(tableRows[2 * row]!), table.element(tableRows[2 * row + 1]!));
   }
 
   bytes(row: number): Uint8Array {

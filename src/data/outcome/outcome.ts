@@ -1,14 +1,15 @@
 /**
  * The result of an epoch, computed from the agreed conflict table and the opened records. This file decides
- * every row and commits to the result (`result-tree.ts`). `decide.ts` resolves disputed keys field by field
+ * every row, writes the next base (`next-base.ts`) and commits to the result (`result-tree.ts`).
+ * `decide.ts` resolves disputed keys field by field
  * with the rules in `data/resolve`, and `breaks.ts` describes what differs. Every honest bank computes the
  * same root from the same request.
  */
 
-import { compareBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalOrAbsent, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { rootOfLeaves } from '../../crypto/merkle/layers.js';
+import type { BaseRow } from '../base/base.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
@@ -17,15 +18,17 @@ import { keyDigest, recordDigest } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
-import type { Value } from '../schema/value.js';
 import { annotateOverride, applyOverride } from './apply-override.js';
 import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';
 import { decideFields, type FieldDecision } from './decide.js';
 import type { CustomRules } from './host-rules.js';
+import { BaseChanges, wholeRecord } from './next-base.js';
 import { banksWithVersion, knownRecord, type ReconcileRequest } from './request.js';
-import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
+import type { ListedRow, OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
+import { resultRoot } from './result-tree.js';
 
 export type { Break, ToleratedDifference } from './breaks.js';
+export type { OutcomeRow } from './result.js';
 
 /** The number of keys in each class, over the union of all inputs. */
 export interface Totals {
@@ -52,22 +55,6 @@ export const totalsCodec: Codec<Totals> = struct<Totals>({
   unvouched: u53,
   unresolved: u53,
 });
-
-/** A key with its decided record. */
-export interface OutcomeRow {
-  /**
-   * The SHA-256 digest of the key's canonical bytes, 32 bytes, or its OPRF output under the `private`
-   * profile.
-   */
-  readonly keyDigest: Uint8Array;
-  /**
-   * The OPRF element that links `keyDigest` to the plain key, 32 bytes. It is present only under the
-   * `private` profile.
-   */
-  readonly oprfElement?: Uint8Array;
-  /** Values in the schema's order; `undefined` where a field could not be decided. */
-  readonly values: readonly (Value | undefined)[];
-}
 
 /** The explanation of how one field of one key got its value. */
 export interface Explanation extends FieldDecision {
@@ -100,28 +87,21 @@ export interface UnopenedVersions {
  * @category Hosting a bank
  * @stable
  */
-export interface Outcome {
+export interface Outcome extends Result {
   /**
    * The result root, 32 bytes, which commits to the rows, the undecided keys, the totals and the opened
    * statistics.
    */
   readonly root: Uint8Array;
   /**
-   * @internal The salt of the root, 32 bytes, which is needed to recompute it. Anyone who has the salt, the root and
-   * all but a few rows can test guesses of the remaining rows.
+   * @internal The salt from which those of the list and of the base's new leaves derive, 32 bytes. It is as
+   * confidential as the rows.
    */
   readonly salt: Uint8Array;
-  /**
-   * @internal The data that is needed, besides `rows`, to rebuild the result's Merkle tree and make receipts. It is
-   * absent if the host computes its own root.
-   */
-  readonly tree?: TreeOpening;
   /** The number of keys in each class. */
   readonly totals: Totals;
   /** The opened column statistics, or null if none were opened. */
   readonly statistics: OpenedStatistics | null;
-  /** The reconciled rows, in key-digest order. */
-  readonly rows: readonly OutcomeRow[];
   /**
    * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
    * what this bank is allowed to know of other banks' records.
@@ -150,69 +130,72 @@ export interface Outcome {
  * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree are kept.
  * Disputed ones are decided field by field, by the schema's rules and the custom ones. All other keys stay undecided.
  *
- * It is pure, and takes time in proportion to the table. An error in a custom rule becomes a break and is not thrown.
+ * It is deterministic, and takes time in proportion to what changed since the last epoch. It writes the new table to the
+ * bank's store before it returns. An error in a custom rule becomes a break and is not thrown.
  *
  * @param rules the custom rules, which must be deterministic and the same at every bank
  * @category Hosting a bank
  * @experimental
  */
 export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules = {}): Outcome {
-  const { schema, table, statistics } = request;
-  const rows: OutcomeRow[] = [];
-  const leaves: (TreeRow & { override?: number })[] = [];
-  const byOverride = { rows: [] as [number, number][], absent: 0 };
-  const undecided: UndecidedKey[] = [];
+  const { schema, table, statistics, common, salt } = request;
+  const changes = new BaseChanges(common);
+  const rows: ListedRow[] = [];
+  const undecidedIds: UndecidedKey[] = [];
+  const undecidedRows: UndecidedKey[] = [];
+  let absentByOverride = 0;
   const decisions = new Map<ConflictRow, RowDecision>();
-  const totals = { unanimous: request.common.length, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+  const totals = { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
 
-  const addRecord = (entry: Entry): void => {
-    const { keyDigest, values } = entry;
-    rows.push({ keyDigest, values, ...keyElementOf(entry) });
-    leaves.push({ keyDigest, digest: entry.oprfElements ? recordDigest(schema, entry.bytes) : entry.digest });
-  };
-  const addDecided = ({ keyDigest, values, oprfElement }: OutcomeRow): void => {
-    rows.push({ keyDigest, values, ...(oprfElement && { oprfElement }) });
-    leaves.push({ keyDigest, digest: rowDigest(schema, values) });
-  };
-
-  for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
     const ruled = decideRow(request, row, rules);
     const result = applyOverride(request, row, ruled);
+    const override = result === ruled ? undefined : request.overrides!.get(row)!.number;
     decisions.set(row, result);
     totals[keyClass]++;
-    if (result.type === 'settled') addRecord(result.winner);
-    if (result.type === 'decided') addDecided(result.decision);
-    if (result.type === 'open') undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
-    if (result !== ruled && result.type === 'absent') byOverride.absent++;
-    if (result !== ruled && result.type === 'decided')
-      leaves.at(-1)!.override = request.overrides!.get(row)!.number;
     const isOpen =
       result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
     if (keyClass === 'disputed' && isOpen) totals.unresolved++;
+
+    const baseRow = request.baseRows.get(row);
+    const record = override === undefined ? wholeRecord(schema, result) : null;
+    if (record) {
+      changes.keep(baseRow ? { ...baseRow, bytes: record.bytes } : record, baseRow);
+    } else if (result.type === 'absent') {
+      if (baseRow) changes.remove(baseRow);
+      if (override !== undefined) absentByOverride++;
+    } else {
+      if (baseRow) changes.suspend(baseRow);
+      const unvouched = keyClass === 'unvouched';
+      if (result.type === 'decided')
+        rows.push({ ...rowOf(result, baseRow)!, ...(override !== undefined && { override }) });
+      else if (baseRow) undecidedRows.push({ name: baseRow.keyDigest, unvouched });
+      else undecidedIds.push({ name: row.id, unvouched });
+    }
   }
 
-  rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-  leaves.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-  if (request.overrides)
-    for (const [position, { override }] of leaves.entries())
-      if (override) byOverride.rows.push([position, override]);
-  const learnedElements = learnedElementsOf(request);
-  const tree: TreeOpening = {
-    ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
-    secret: hash('result-salt', request.salt),
+  const base = changes.apply(hash('result-salt', salt, utf8('base')));
+  totals.unanimous += base.summary.rows - changes.contestedRows;
+  const byName = (a: UndecidedKey, b: UndecidedKey) => compareBytes(a.name, b.name);
+  const list: ResultList = {
+    rows: rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest)),
+    undecidedIds: undecidedIds.sort(byName),
+    undecidedRows: undecidedRows.sort(byName),
+    absentByOverride,
+    inheritsRows: common.base.summary.rows > 0,
+    secret: hash('result-salt', salt),
     idKey: request.idKey,
-    undecided: undecided.sort((a, b) => compareBytes(a.id, b.id)),
-    statisticsRoot: hash('result', request.salt, encode(totalsCodec, totals), encodeStatistics(statistics)),
+    statisticsRoot: hash('result', salt, encode(totalsCodec, totals), encodeStatistics(statistics)),
   };
+  const learnedElements = learnedElementsOf(request);
   return {
-    root: rootOfLeaves(new ResultLeaves(tree, leaves).hashes()),
-    tree,
-    salt: request.salt,
+    root: resultRoot({ base, list }),
+    base,
+    list,
+    salt,
     totals,
     statistics,
-    rows,
     decisions,
     ...(learnedElements.length > 0 && { learnedElements }),
     unopened: (request.unopened ?? []).flatMap((keys, input) =>
@@ -220,6 +203,25 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     ),
     ...describeOutcome(request, decisions),
   };
+}
+
+/**
+ * Returns the rows of the keys on which inputs differed. Breaks and explanations refer to no others.
+ * @internal
+ */
+export function contestedRows({ decisions }: Pick<Outcome, 'decisions'>): OutcomeRow[] {
+  return [...(decisions?.values() ?? [])].flatMap((result) => rowOf(result) ?? []);
+}
+
+/** @param baseRow the key's row in the base, which has the OPRF element that the base's version lacks */
+function rowOf(result: RowDecision, baseRow?: BaseRow): OutcomeRow | null {
+  if (result.type === 'settled') {
+    const { winner } = result;
+    return { keyDigest: winner.keyDigest, values: winner.values, ...keyElementOf(winner) };
+  }
+  if (result.type !== 'decided') return null;
+  const { keyDigest, values, oprfElement = baseRow?.oprfElement } = result.decision;
+  return { keyDigest, values, ...(oprfElement && { oprfElement }) };
 }
 
 /**

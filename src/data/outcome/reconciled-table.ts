@@ -18,7 +18,7 @@ import {
 } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
-import type { Outcome, Break as OutcomeBreak } from './outcome.js';
+import type { Outcome, Break as OutcomeBreak, OutcomeRow } from './outcome.js';
 
 /** A group of banks that hold the same value or the same record in a break. */
 export interface Side<T> {
@@ -112,17 +112,24 @@ type Values = readonly (Value | undefined)[];
 
 /**
  * Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not contain.
+ * @param rows the rows to convert, which include those that the breaks and explanations refer to
  * @internal
  */
 export function reconciledTable<S extends Schema>(
   schema: S,
-  outcome: Pick<Outcome, 'rows' | 'breaks' | 'explanations'>,
+  outcome: Pick<Outcome, 'breaks' | 'explanations'>,
+  rows: Iterable<OutcomeRow>,
 ): ReconciledTable<S> {
   const complete: Values[] = [];
   const partial: Values[] = [];
-  for (const { values } of outcome.rows) (values.includes(undefined) ? partial : complete).push(values);
-  const hasDifferences = outcome.breaks.length + outcome.explanations.length > 0;
-  const agreed = new Map(hasDifferences ? outcome.rows.map((row) => [toHex(row.keyDigest), row.values]) : []);
+  const referred = [...outcome.breaks.flatMap(({ entry }) => entry ?? []), ...outcome.explanations];
+  const keys = new Set(referred.map(({ keyDigest }) => toHex(keyDigest)));
+  const agreed = new Map<string, Values>();
+  for (const { keyDigest, values } of rows) {
+    (values.includes(undefined) ? partial : complete).push(values);
+    const key = keys.size > 0 && toHex(keyDigest);
+    if (key && keys.has(key)) agreed.set(key, values);
+  }
   const table: ReconciledTable = {
     rows: toRows(schema, complete),
     partialRows: toRows(schema, partial),

@@ -1,3 +1,5 @@
+import type { BaseRow } from '../base/base.js';
+import type { Claims } from '../base/claims.js';
 import type { ConflictRow, ConflictTable } from '../conflict/conflict.js';
 import type { ClosedReason } from '../conflict/disclosure.js';
 import type { Entry } from '../records/dataset.js';
@@ -19,8 +21,13 @@ export interface ReconcileRequest {
   readonly faults: number;
   /** The names of the banks whose records are reconciled. */
   readonly banks: readonly string[];
-  /** @internal The records that are identical at all inputs, in key-digest order. */
-  readonly common: readonly Entry[];
+  /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
+  readonly common: Claims;
+  /**
+   * @internal The base's row for each row of the table whose key the base has. `versions` has the base's record,
+   * without OPRF elements, exactly where an epoch against the empty base would have had that version.
+   */
+  readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
   /** @internal The agreed conflict table. */
   readonly table: ConflictTable;
   /**

@@ -1,55 +1,24 @@
+/**
+ * The result tree is the RFC 9162 Merkle tree under the result root. Its left subtree has the leaves of the list,
+ * padded with empty leaves to a power of two that is at least the size of the base. Its right subtree is the base.
+ * Every leaf of either part therefore has an ordinary audit path to the result root, and computing that root hashes
+ * only the list.
+ */
+
 import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
-import { leafHashes } from '../../crypto/merkle/layers.js';
-import { encodePartialRecord, recordDigest, writeRecord } from '../records/record.js';
+import { leafHash, leafHashes, nodeHash, rootOfLeaves } from '../../crypto/merkle/layers.js';
+import { partialRecordCodec } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
+import type { Result } from './result.js';
 
-/** A key of which nothing was decided. It is identified by its id, because not all banks know the key. */
-export interface UndecidedKey {
-  /** The key's id in the conflict table, 8 bytes. */
-  readonly id: Uint8Array;
-  /** Whether at most f banks hold the key. Otherwise it is disputed. */
-  readonly unvouched: boolean;
-}
+/** The kinds of leaves in the list, as the first byte of an entry. The list has them in this order. */
+export const LEAF = { head: 0, row: 1, undecidedId: 2, undecidedRow: 3, statistics: 4 } as const;
 
 /**
- * The data, besides the rows, from which the result tree (the Merkle tree under the result root) is built. It
- * is as confidential as the rows, because it allows testing guesses of them.
- */
-export interface TreeOpening {
-  /** The secret from which the salt of each leaf is derived, 32 bytes. */
-  readonly secret: Uint8Array;
-  /** The SipHash key of key ids, 16 bytes. */
-  readonly idKey: Uint8Array;
-  /** The undecided keys, in ascending order of id. */
-  readonly undecided: readonly UndecidedKey[];
-  /** The hash of the totals and opened statistics, 32 bytes. Its salt cannot be derived from `secret`. */
-  readonly statisticsRoot: Uint8Array;
-  /** The effect of overrides. It is omitted if they decided nothing. */
-  readonly overridden?: {
-    /** The index (from 0) of each overridden row, with the number of its override. */
-    readonly rows: readonly (readonly [number, number])[];
-    /** The number of keys that overrides declared absent. */
-    readonly absent: number;
-  };
-}
-
-/** A row as the result tree stores it: its key digest and its {@link rowDigest}. */
-export interface TreeRow {
-  readonly keyDigest: Uint8Array;
-  readonly digest: Uint8Array;
-}
-
-/**
- * The kinds of leaves, as the first byte of an entry. The tree has one head, the rows, the undecided keys and
- * one statistics leaf, in this order.
- */
-export const LEAF = { head: 0, row: 1, undecided: 2, statistics: 3 } as const;
-
-/**
- * The preimage of a leaf hash. It includes its own index and the tree size, because a Merkle root alone binds
+ * The preimage of a leaf hash of the list. It includes its own index and the tree's size, because a Merkle root alone binds
  * neither.
  */
 export interface TreeEntry {
@@ -57,16 +26,18 @@ export interface TreeEntry {
   readonly index: number;
   readonly size: number;
   /**
-   * The identifier of the leaf, padded with zeros to 32 bytes: a row's key digest, or an undecided key's id.
-   * The head leaf instead stores the SipHash key of key ids, the number of rows and the number of keys that
-   * overrides declared absent.
+   * The identifier of the leaf, padded with zeros to 32 bytes: a key digest, or an undecided key's id.
+   * The head leaf instead stores a {@link ListHead}.
    */
   readonly name: Uint8Array;
   /** The commitment to the leaf's content under its own salt, which also makes the leaf hash unguessable. */
   readonly commitment: Uint8Array;
 }
 
-/** The length of an encoded {@link TreeEntry}: 1 + 4 + 4 + 32 + 32 bytes, with big-endian numbers. */
+/**
+ * The length of an encoded {@link TreeEntry}: 1 + 4 + 4 + 32 + 32 bytes, with big-endian numbers. An entry of the base
+ * has another length, so neither can pass for the other.
+ */
 export const ENTRY_LENGTH = 73;
 
 const numberAt = (bytes: Uint8Array, at: number): number =>
@@ -86,11 +57,24 @@ export const readEntry = (bytes: Uint8Array): TreeEntry => ({
   commitment: bytes.subarray(41),
 });
 
+/** The facts about a `ResultList` that a verifier needs to find a key in it. */
+export interface ListHead {
+  readonly idKey: Uint8Array;
+  /** The number of rows in the list. */
+  readonly rows: number;
+  /** The number of undecided keys that are named by their ids. */
+  readonly undecidedIds: number;
+  readonly absentByOverride: number;
+  readonly inheritsRows: boolean;
+}
+
 /** Decodes the `name` of the head entry. */
-export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number; absent: number } => ({
+export const readHead = ({ name }: TreeEntry): ListHead => ({
   idKey: name.subarray(0, 16),
   rows: numberAt(name, 16),
-  absent: numberAt(name, 20),
+  undecidedIds: numberAt(name, 20),
+  absentByOverride: numberAt(name, 24),
+  inheritsRows: name[28] === 1,
 });
 
 /**
@@ -106,80 +90,122 @@ export const leafCommitment = (salt: Uint8Array, content: Uint8Array): Uint8Arra
 export const classContent = (unvouched: boolean): Uint8Array => Uint8Array.of(unvouched ? 0 : 1);
 
 /**
- * Returns the digest of a row, 32 bytes, which depends only on its values. This is the record digest if the
- * values form a valid record. A row with an undecided field, or one whose fields come from several versions
- * and together exceed the size limit of a record, is hashed in a separate domain instead.
+ * Returns the content of a listed row's leaf: the digest of its values, followed by the number of its override if it
+ * has one. An overridden row therefore cannot pass for one on which the banks' datasets agree.
  * @throws `ValueError`
  */
-export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]): Uint8Array {
-  const record = values.includes(undefined)
-    ? null
-    : unlessRefused(() => writeRecord(schema, values as Value[]));
-  return record
-    ? recordDigest(schema, record)
-    : hash('result-row', schema.digest, encodePartialRecord(schema, values));
+export function rowContent(
+  schema: Schema,
+  values: readonly (Value | undefined)[],
+  override: number | undefined,
+): Uint8Array {
+  const digest = hash('result-row', schema.digest, encode(partialRecordCodec(schema), values));
+  return override === undefined ? digest : concatBytes(digest, uint64(override));
 }
-
-/**
- * Returns the content of a row's leaf: its {@link rowDigest}, followed by the number of its override if it
- * has one. An overridden row therefore cannot pass for one on which the banks' datasets agree.
- */
-export const rowContent = (digest: Uint8Array, override: number | undefined): Uint8Array =>
-  override === undefined ? digest : concatBytes(digest, uint64(override));
 
 const EMPTY = new Uint8Array(0);
 const hashAt = (hashes: Uint8Array, index: number): Uint8Array =>
   hashes.subarray(32 * index, 32 * index + 32);
 
-/**
- * The leaves of the result tree. Their RFC 9162 Merkle root is the result root. The class keeps 64 bytes for
- * each leaf.
- */
-export class ResultLeaves {
+/** Returns the least power of two that is at least `count`, which is at least 1. */
+const powerOfTwoFrom = (count: number): number => 2 ** (32 - Math.clz32(count - 1));
+
+interface Leaf {
+  readonly kind: number;
+  readonly name: Uint8Array;
+  readonly content: Uint8Array;
+}
+
+/** Returns the leaves of a list. The content of the head is the size of the base, which its root does not bind. */
+function leavesOf({ base, list }: Result): Leaf[] {
+  const head = concatBytes(list.idKey, new Uint8Array(16));
+  writeNumber(list.rows.length, head, 16);
+  writeNumber(list.undecidedIds.length, head, 20);
+  writeNumber(list.absentByOverride, head, 24);
+  head[28] = Number(list.inheritsRows);
+  const undecided = (kind: number, keys: Result['list']['undecidedIds']): Leaf[] =>
+    keys.map(({ name, unvouched }) => ({ kind, name, content: classContent(unvouched) }));
+  return [
+    {
+      kind: LEAF.head,
+      name: head,
+      content: concatBytes(uint64(base.summary.leaves), uint64(base.summary.rows)),
+    },
+    ...list.rows.map(({ keyDigest, values, override }) => ({
+      kind: LEAF.row,
+      name: keyDigest,
+      content: rowContent(base.format.schema, values, override),
+    })),
+    ...undecided(LEAF.undecidedId, list.undecidedIds),
+    ...undecided(LEAF.undecidedRow, list.undecidedRows),
+    { kind: LEAF.statistics, name: EMPTY, content: list.statisticsRoot },
+  ];
+}
+
+/** The result tree of one result. It keeps about 200 bytes for each leaf of the list, and nothing of the base. */
+export class ResultTree {
+  /** The result root, 32 bytes. */
+  readonly root: Uint8Array;
+  /** The root of the left subtree, which ends the audit path of every leaf of the base. */
+  readonly listRoot: Uint8Array;
+  /** The number of leaves in the left subtree, which is the index of the base's first leaf. */
+  readonly baseOffset: number;
+  /** The number of all leaves. */
   readonly size: number;
+  /** The concatenated hashes of the list's leaves, padded to the next power of two. */
+  readonly listHashes: Uint8Array;
+  /** The part of the audit path that all of {@link listHashes} share: subtrees of padding, and then the base. */
+  readonly pathAboveList: readonly Uint8Array[];
+  readonly #leaves: readonly Leaf[];
   readonly #salts: Uint8Array;
   readonly #commitments: Uint8Array;
-  /** The override numbers, by row index. */
-  readonly overrides: ReadonlyMap<number, number>;
 
-  /** @param rows the rows in key-digest order */
-  constructor(
-    private readonly opening: TreeOpening,
-    private readonly rows: readonly TreeRow[],
-  ) {
-    this.overrides = new Map(opening.overridden?.rows);
-    this.size = rows.length + opening.undecided.length + 2;
-    this.#salts = new Uint8Array(32 * this.size);
-    this.#commitments = new Uint8Array(32 * this.size);
-    hashEach('result-salt', [opening.secret], this.size, writeNumber, this.#salts);
+  constructor(result: Result) {
+    const base = result.base.summary;
+    this.#leaves = leavesOf(result);
+    const count = this.#leaves.length;
+    this.#salts = new Uint8Array(32 * count);
+    this.#commitments = new Uint8Array(32 * count);
+    hashEach('result-salt', [result.list.secret], count, writeNumber, this.#salts);
     const salted = (index: number, memory: Uint8Array, at: number): number => {
-      const { content } = this.#leaf(index);
+      const { content } = this.#leaves[index]!;
       memory.set(this.salt(index), at);
       memory.set(content, at + 32);
       return at + 32 + content.length;
     };
-    hashEach('result-leaf', [], this.size, salted, this.#commitments);
+    hashEach('result-leaf', [], count, salted, this.#commitments);
+
+    const padded = powerOfTwoFrom(count);
+    this.baseOffset = Math.max(padded, powerOfTwoFrom(base.leaves));
+    this.size = this.baseOffset + base.leaves;
+    this.listHashes = leafHashes(padded, (index, memory, at) =>
+      index < count ? this.#write(index, memory, at) : at,
+    );
+    const paddings: Uint8Array[] = [];
+    let padding = leafHash(EMPTY);
+    for (let width = 1; width < this.baseOffset; width *= 2) {
+      if (width >= padded) paddings.push(padding);
+      padding = nodeHash(padding, padding);
+    }
+    this.pathAboveList = [...paddings, base.root];
+    this.listRoot = paddings.reduce((left, right) => nodeHash(left, right), rootOfLeaves(this.listHashes));
+    this.root = nodeHash(this.listRoot, base.root);
   }
 
-  /** Returns the salt of one leaf, which opens its commitment and reveals nothing about other salts. */
+  /** Returns the salt of a leaf of the list, which opens its commitment and reveals nothing about other salts. */
   salt(index: number): Uint8Array {
     return hashAt(this.#salts, index);
   }
 
-  /** Returns the encoded {@link TreeEntry} of a leaf. */
+  /** Returns the encoded {@link TreeEntry} of a leaf of the list. */
   entry(index: number): Uint8Array {
     const bytes = new Uint8Array(ENTRY_LENGTH);
     this.#write(index, bytes, 0);
     return bytes;
   }
 
-  /** Returns the concatenated hashes of all leaves. */
-  hashes(): Uint8Array {
-    return leafHashes(this.size, (index, memory, at) => this.#write(index, memory, at));
-  }
-
   #write(index: number, memory: Uint8Array, at: number): number {
-    const { kind, name } = this.#leaf(index);
+    const { kind, name } = this.#leaves[index]!;
     memory[at] = kind;
     writeNumber(index, memory, at + 1);
     writeNumber(this.size, memory, at + 5);
@@ -188,24 +214,7 @@ export class ResultLeaves {
     memory.set(hashAt(this.#commitments, index), at + 41);
     return at + ENTRY_LENGTH;
   }
-
-  #leaf(index: number): { kind: number; name: Uint8Array; content: Uint8Array } {
-    const { rows, opening } = this;
-    if (index === 0) {
-      const name = concatBytes(opening.idKey, new Uint8Array(12));
-      writeNumber(rows.length, name, 16);
-      writeNumber(opening.overridden?.absent ?? 0, name, 20);
-      return { kind: LEAF.head, name, content: EMPTY };
-    }
-    const row = rows[index - 1];
-    if (row)
-      return {
-        kind: LEAF.row,
-        name: row.keyDigest,
-        content: rowContent(row.digest, this.overrides.get(index - 1)),
-      };
-    const key = opening.undecided[index - 1 - rows.length];
-    if (key) return { kind: LEAF.undecided, name: key.id, content: classContent(key.unvouched) };
-    return { kind: LEAF.statistics, name: EMPTY, content: opening.statisticsRoot };
-  }
 }
+
+/** Computes the result root, 32 bytes, in time proportional to the list. */
+export const resultRoot = (result: Result): Uint8Array => new ResultTree(result).root;

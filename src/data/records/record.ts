@@ -109,24 +109,30 @@ function begin(writer: Writer): Writer {
 }
 
 /**
- * Returns the canonical bytes of a record with undecided fields. Each field is preceded by a byte that is 1
- * if it has a value (including null) and 0 if it is `undefined`. The bytes are only hashed, never decoded,
- * but the encoding is injective. Its length is bounded by the records that the values come from.
- *
- * @throws {@link ValueError} as {@link encodeRecord} does
+ * Returns the codec of a record with undecided fields. Each field is preceded by a byte that is 1 if it has a value
+ * (including null) and 0 if it is `undefined`. Both directions throw {@link ValueError} for an invalid value.
  */
-export function encodePartialRecord(schema: Schema, values: readonly (Value | undefined)[]): Uint8Array {
-  expectWidth(schema, values);
+export function partialRecordCodec(schema: Schema): Codec<readonly (Value | undefined)[]> {
   const cells = codecsOf(schema);
-  const writer = new Writer();
-  for (const [i, field] of schema.fields.entries()) {
-    const value = values[i];
-    bool.write(writer, value !== undefined);
-    if (value === undefined) continue;
-    checkValue(field, value);
-    cells[i]!.write(writer, value);
-  }
-  return writer.finish();
+  return {
+    write(writer, values) {
+      expectWidth(schema, values);
+      for (const [i, field] of schema.fields.entries()) {
+        const value = values[i];
+        bool.write(writer, value !== undefined);
+        if (value === undefined) continue;
+        checkValue(field, value);
+        cells[i]!.write(writer, value);
+      }
+    },
+    read: (reader) =>
+      schema.fields.map((field, i) => {
+        if (!bool.read(reader)) return undefined;
+        const value = cells[i]!.read(reader);
+        checkValue(field, value);
+        return value;
+      }),
+  };
 }
 
 function expectWidth(schema: Schema, values: readonly unknown[]): void {

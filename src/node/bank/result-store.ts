@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
+import { resultRows } from '../../data/outcome/result.js';
 import { isRowObject, readField, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
@@ -58,8 +59,8 @@ export class ResultStore {
     const { schema } = manifest;
     expectSchema(this.schema, manifest, epoch);
     const result = this.#readRows(epoch, manifest);
-    asInput(folder, () => sealedTree({ manifest, seal, ...result }));
-    const records = result.rows.map(({ values }) => values);
+    asInput(folder, () => sealedTree({ seal, ...result }));
+    const records = Array.from(resultRows(result), ({ values }) => values);
     return {
       ...sealed,
       state,
@@ -147,9 +148,9 @@ export class ResultStore {
     );
   }
 
-  #readRows(epoch: number, { schema }: Manifest) {
+  #readRows(epoch: number, manifest: Manifest) {
     const table = join(epochFolder(this.#folder, epoch), 'reconciled.csv');
-    return asInput(table, readResult(schema, table));
+    return asInput(table, readResult(manifest, table));
   }
 
   #signatures(epoch: number, manifest: Manifest): RootSignature[] {

@@ -194,7 +194,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * other. It needs the signatures of f + 1 banks, which arrive after the seal, and waits up to two minutes for them.
    *
    * A key that is not in the result gets a receipt only with `absence`, because under the `shared` profile the
-   * reader could test guesses of up to four neighbouring keys. Under the `private` profile, a key without a row
+   * reader could test guesses of up to six neighbouring keys. Under the `private` profile, a key without a row
    * costs one OPRF evaluation from a quorum.
    * @throws {@link BankError} `RESULT_UNAVAILABLE` or `RESULT_PRUNED`; `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`,
    * `VALUE_INVALID`; `OPRF_UNAVAILABLE` if that evaluation cannot be obtained now

@@ -4,8 +4,7 @@
  * each further line is the JSON form of one break or explanation.
  */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Outcome } from '../../data/outcome/outcome.js';
+import { contestedRows, type Outcome } from '../../data/outcome/outcome.js';
 import {
   type Break,
   type ReconciledTable,
@@ -32,11 +31,7 @@ type JsonObject = Record<string, unknown>;
  */
 export function* differencesJsonl(schema: Schema, outcome: Outcome, isUnmasked: boolean): Generator<string> {
   // Only the rows that a difference refers to are converted, because the table may have millions.
-  const digests = [...outcome.breaks.map(({ entry }) => entry), ...outcome.explanations];
-  const referred = new Set(digests.map((each) => each && toHex(each.keyDigest)));
-  const rows =
-    referred.size === 0 ? [] : outcome.rows.filter(({ keyDigest }) => referred.has(toHex(keyDigest)));
-  const table = reconciledTable(schema, { ...outcome, rows });
+  const table = reconciledTable(schema, outcome, contestedRows(outcome));
   const isRedacted = hasSensitive(schema) && !isUnmasked;
   const { breaks, explanations } = isRedacted ? redact(schema, table) : table;
   const counts = { breaks: breaks.length, explanations: explanations.length };

@@ -11,10 +11,13 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { memoryBases } from '../../data/base/base-store.js';
+import { claimsOf } from '../../data/base/claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import type { Entry } from '../../data/records/dataset.js';
+import { Dataset, type Entry } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
 import { idKeyOf } from '../../data/sketch/sketch-key.js';
 import type { ChainState } from '../config/chain.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
@@ -362,7 +365,8 @@ export class Finalizer {
       schema: manifest.schema,
       faults: manifest.faults,
       banks: read.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
-      common,
+      common: claimsOf(memoryBases(manifest).empty, datasetOf(manifest.schema, common)),
+      baseRows: new Map(),
       table: read.table,
       closed: read.plan.closed,
       versions,
@@ -412,4 +416,23 @@ function unopenedBy(
     for (const [v, columns] of dealers.entries())
       if (!versions.get(row)?.[v]) for (const column of columns) counts[column]!++;
   return counts;
+}
+
+/** Wraps entries that are in key-digest order. */
+function datasetOf(schema: Schema, entries: readonly Entry[]): Dataset {
+  return Dataset.sorted(schema, {
+    size: entries.length,
+    digestsAround: (row) => ({
+      first: row,
+      keyDigests: entries[row]!.keyDigest,
+      digests: entries[row]!.digest,
+    }),
+    entry: (row) => entries[row]!,
+    bytes: (row) => entries[row]!.bytes,
+    oprfElements: (row) => entries[row]!.oprfElements,
+    write(row, memory, to) {
+      memory.set(entries[row]!.bytes, to);
+      return to + entries[row]!.bytes.length;
+    },
+  });
 }

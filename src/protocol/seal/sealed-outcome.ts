@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
+import { resultRows } from '../../data/outcome/result.js';
 import type { Manifest } from '../config/manifest.js';
 import type { SealedOutput } from '../wire/effects.js';
 
@@ -43,5 +44,6 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
  * @experimental
  */
 export function sealedTable(manifest: Manifest, sealed: SealedOutput): ReconciledTable {
-  return reconciledTable(manifest.schema, sealedOutcome(sealed));
+  const outcome = sealedOutcome(sealed);
+  return reconciledTable(manifest.schema, outcome, resultRows(outcome));
 }

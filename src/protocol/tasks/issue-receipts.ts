@@ -3,7 +3,7 @@ import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../config/manifest.js';
 import type { RootSignature } from '../seal/receipts/cose.js';
 import { ReceiptIssuer } from '../seal/receipts/issuer.js';
-import { type ReceiptDocument, receiptError } from '../seal/receipts/receipt.js';
+import type { ReceiptDocument } from '../seal/receipts/receipt.js';
 import { sealedOutcome } from '../seal/sealed-outcome.js';
 import { loadSuite } from '../signing/load-suite.js';
 import type { SealedOutput } from '../wire/effects.js';
@@ -13,9 +13,9 @@ import type { SealedOutput } from '../wire/effects.js';
  * says about one key, and shows no other row. Anybody with the manifest checks it with `verifyReceipt` of
  * `concordat/verify`. Issuing needs no secret key, and no other bank learns of it.
  *
- * This call hashes every row once, and each receipt is then cheap. The returned function takes an object with the
+ * A receipt reads only a few rows, whatever the size of the table. The returned function takes an object with the
  * key fields. For a key that is not in the result it throws `RECEIPT_KEY_ABSENT` unless `absence` is set, because a
- * proof of absence lets its reader test guesses of up to four neighbouring keys.
+ * proof of absence lets its reader test guesses of up to six neighbouring keys.
  *
  * @param sealed the `sealed` output of this bank
  * @param signatures the results of {@link signRoot} at f + 1 or more banks. Invalid ones are ignored.
@@ -29,11 +29,9 @@ export async function createReceiptIssuer(
   signatures: readonly RootSignature[],
 ): Promise<(key: object, options?: { readonly absence?: boolean }) => ReceiptDocument> {
   const { schema } = manifest;
-  const { rows, tree } = sealedOutcome(sealed);
-  if (!tree)
-    receiptError('RESULT_NOT_SEALED', 'the host computed its own root, so the result has no tree of rows');
+  const { base, list } = sealedOutcome(sealed);
   const issuer = new ReceiptIssuer(
-    { manifest, seal: sealed.seal, rows, tree },
+    { manifest, seal: sealed.seal, base, list },
     signatures,
     await loadSuite(),
   );

@@ -69,6 +69,6 @@ export function outcomeFiles(
   files.set('explain.jsonl', explainJsonl(schema, details.explanations));
   if (advice) files.set('advice.json', jsonText({ version: 1, ...analysisOf(details) }));
   files.set('seal.json', jsonText(sealDocument(manifest, seal)));
-  if (outcome.tree) files.set(TREE_FILE, treeJson(schema, details.rows, outcome.tree, tableStyle));
+  files.set(TREE_FILE, treeJson(outcome, tableStyle));
   return files.set('report.html', outcomePage({ ...result, sealed: { ...sealed, outcome }, details }));
 }

@@ -1,7 +1,7 @@
 // Builds the report and the outcome of a dry run from what its last epoch recorded. `dryRun` returns them as they are; the
 // simulator adds its own measurements.
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { TreeOpening } from '../../data/outcome/result-tree.js';
+import type { Result } from '../../data/outcome/result.js';
 import { checkEvidence } from '../../protocol/evidence/evidence.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
@@ -33,7 +33,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
    * The secrets needed to make receipts for `rows`. Keep them as confidential as the rows. Omitted without a
    * seal.
    */
-  readonly tree?: TreeOpening;
+  readonly tree?: Result;
   /**
    * The signatures of the result root that receipts need, one from each honest executor that has the seal.
    */
@@ -151,7 +151,7 @@ export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeli
     report,
     manifest: manifestDocument(manifest),
     seal: sealed ? sealDocument(manifest, sealed.seal) : null,
-    ...(sealed?.outcome?.tree && { tree: sealed.outcome.tree }),
+    ...(sealed?.outcome && { tree: { base: sealed.outcome.base, list: sealed.outcome.list } }),
     rootSignatures: last.sealed.flatMap((output, bank) =>
       output && !adversaries.has(bank)
         ? (signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite) ?? [])

@@ -1,6 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
+import { countRows } from '../../data/outcome/result.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { certificateCodec } from '../../protocol/consensus/certificate.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
@@ -60,7 +61,10 @@ export function epochReport(
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     accuracy: null,
-    resolvedCells: countResolvedCells(outcome?.rows ?? []),
+    resolvedCells: outcome
+      ? countResolvedCells(outcome.list.rows) +
+        (countRows(outcome) - outcome.list.rows.length) * manifest.schema.fields.length
+      : 0,
     truthCells: null,
     inventedRows: null,
   };

@@ -9,6 +9,7 @@ import type {
   ToleratedDifference,
   UnopenedVersions,
 } from '../../data/outcome/outcome.js';
+import { sortedRows } from '../../data/outcome/result.js';
 import { formatKey } from '../../data/records/record.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -87,7 +88,8 @@ export function nameOutcome(
   | 'unopened'
   | 'explanations'
 > {
-  const { rows, unopened = [] } = outcome;
+  const { unopened = [] } = outcome;
+  const rows = sortedRows(outcome);
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
   // A custom reconcile function can return an explanation without its row. The digest then stands for the key.

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import type { Break, Outcome } from '../../data/outcome/outcome.js';
+import type { Break, Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
 import type { CheckerFacts } from './facts.js';
@@ -29,7 +29,7 @@ export function checkBreaks(
   facts: CheckerFacts,
   { keys, keyOfRow }: Pick<GroundTruth, 'keys' | 'keyOfRow'>,
   request: ReconcileRequest,
-  outcome: Outcome,
+  outcome: Pick<Outcome, 'breaks' | 'tolerated'> & { readonly rows: readonly OutcomeRow[] },
 ): string[] {
   const faults: string[] = [];
   const byRow = new Map<string, Break[]>();

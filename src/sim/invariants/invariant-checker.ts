@@ -11,6 +11,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
+import { sortedRows } from '../../data/outcome/result.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -402,7 +403,7 @@ export class InvariantChecker {
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#alarm('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
-      const rows = distinct.canonical(outcome.rows);
+      const rows = distinct.canonical(sortedRows(outcome));
       const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
       for (const fault of distinct.checkOnce(rows, whole === true, judge))
         this.#alarm('result', `${this.#name(bank)} ${fault}`);
@@ -420,7 +421,7 @@ export class InvariantChecker {
     let first: { readonly bank: number; readonly rows: string } | null = null;
     for (const [bank, { outcome }] of this.#sealed) {
       if (!outcome) continue;
-      const disputed = outcome.rows.flatMap(({ keyDigest, values }) => {
+      const disputed = sortedRows(outcome).flatMap(({ keyDigest, values }) => {
         const key = toHex(keyDigest);
         const text = values.map((value) => `${typeof value} ${value}`);
         return keys.get(key)?.class === 'disputed' ? [[key, ...text].join('\0')] : [];

@@ -1,5 +1,5 @@
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -90,7 +90,7 @@ export function checkProofs(
       if (!row.digests[version - 1]) free++;
       return request.versions.get(row)?.[version - 1] ?? [];
     });
-    return [...request.common, ...named];
+    return [...commonRecords(request), ...named];
   });
   for (const [i, field] of statisticsFields(schema).entries()) {
     const numbers = known.flatMap(
@@ -116,4 +116,14 @@ function isFeasible(
 ): boolean {
   if (count > rows || count < (optional ? 0n : rows) || sum < count * min || sum > count * max) return false;
   return squares >= 0n && sum * sum <= count * squares && squares <= (min + max) * sum - count * min * max;
+}
+
+/** Returns the records that all inputs hold: the common claims, and the rows of the base that nobody claimed. */
+function commonRecords({ schema, common, baseRows }: ReconcileRequest): Entry[] {
+  const { base, records, removed } = common;
+  const claimed = new Set([...removed, ...[...baseRows.values()].map(({ number }) => number)]);
+  const kept = [...base.rows()].filter(
+    ({ number, keyDigest }) => !claimed.has(number) && !records.get(keyDigest),
+  );
+  return [...records.entries, ...kept.map(({ bytes }) => entryOf(schema, bytes))];
 }

@@ -1,8 +1,10 @@
 // Measurements that need more than an epoch's record: the lower bound on traffic, and the accuracy against the true records.
+
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { OutcomeRow } from '../../data/outcome/outcome.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { type OutcomeRow, type Result, sortedRows } from '../../data/outcome/result.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { encodePartialRecord, encodeRecord, keyDigest } from '../../data/records/record.js';
+import { encodeRecord, keyDigest, partialRecordCodec } from '../../data/records/record.js';
 import { agree } from '../../data/resolve/claims.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -32,7 +34,7 @@ export function measureEpoch(
   return {
     ...epochReport(record, manifest, honest),
     lowerBoundBytes: lowerBounds(record, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
-    ...accuracyOf(outcomeOf(record, honest)?.rows ?? [], truth),
+    ...accuracyOf(rowsOf(outcomeOf(record, honest)), truth),
   };
 }
 
@@ -41,7 +43,7 @@ export function lowerBounds(record: EpochRecord, honest: readonly number[]): (nu
   const { datasets } = record;
   const bounds = datasets.map((_, bank) => (honest.includes(bank) ? 0 : null));
   const schema = datasets[0]!.schema;
-  for (const row of outcomeOf(record, honest)?.rows ?? []) {
+  for (const row of rowsOf(outcomeOf(record, honest))) {
     let encoded: Uint8Array | null = null;
     for (const bank of honest) {
       const held = datasets[bank]!.get(row.keyDigest);
@@ -56,7 +58,7 @@ export function lowerBounds(record: EpochRecord, honest: readonly number[]): (nu
 
 const encodedRow = (schema: Schema, { values }: OutcomeRow): Uint8Array =>
   values.includes(undefined)
-    ? encodePartialRecord(schema, values)
+    ? encode(partialRecordCodec(schema), values)
     : encodeRecord(schema, values as readonly Value[]);
 
 /**
@@ -88,4 +90,8 @@ export function accuracyOf(
     });
   const cells = truthCells + inventedRows * truth.schema.fields.length;
   return { accuracy: cells === 0 ? 1 : right / cells, resolvedCells, truthCells, inventedRows };
+}
+
+function rowsOf(result: Result | null): OutcomeRow[] {
+  return result ? sortedRows(result) : [];
 }

@@ -1,6 +1,7 @@
 import { optionError } from '../../data/option-error.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
+import { resultRows } from '../../data/outcome/result.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
@@ -189,7 +190,11 @@ export function simulationResult<S extends Schema>(run: Run): SimulationResult<S
   const ids = manifest.banks.map(({ id }) => id);
   const result = shownResult(run.last, ids, run.setup.reportOf ?? null, (bank) => !run.adversaries.has(bank));
   return {
-    ...reconciledTable(run.setup.schema as S, result?.shown ?? { rows: [], breaks: [], explanations: [] }),
+    ...reconciledTable(
+      run.setup.schema as S,
+      result?.shown ?? { breaks: [], explanations: [] },
+      result ? resultRows(result.outcome) : [],
+    ),
     report: run.report as SimulationReport,
     manifest: manifestDocument(manifest),
     seal: result && sealDocument(manifest, result.seal),

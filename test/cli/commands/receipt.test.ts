@@ -1,7 +1,4 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { defineSchema } from '../../../src/index.js';
-import { reconciledCsv } from '../../../src/report/files/table-csv.js';
-import { readResult, treeJson } from '../../../src/report/files/tree-file.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -95,7 +92,7 @@ describe('verify --result', () => {
       await result('out/reconciled.csv', '--schema', folder.write('other.json', { ...SCHEMA, version: 2 })),
       1,
     );
-    for (const change of [{ undecided: [] }, { cells: [] }])
+    for (const change of [{ leaves: [] }, { list: '' }])
       refusal(
         await result(
           'out/reconciled.csv',
@@ -124,27 +121,4 @@ describe('verify --result', () => {
       ),
     ).toContain('changed.csv');
   });
-
-  it.each([false, true])(
-    'reads back every text that a table writes otherwise (neutralised: %s)',
-    (isNeutral) => {
-      const schema = defineSchema(SCHEMA);
-      const parts = ['', "'", '=', '-5', '\u001b', '<U+001B>', '\u{e0041}', '"', '\r\n', ' ', ','];
-      const notes = [
-        null,
-        undefined,
-        ...parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c))),
-      ];
-      const rows = notes.map((note, i) => ({ values: ['A', BigInt(i), note, i % 2 ? -1n : undefined] }));
-      const tree = {
-        secret: new Uint8Array(32),
-        idKey: new Uint8Array(16),
-        statisticsRoot: new Uint8Array(32),
-        undecided: [],
-      };
-      folder.write('tree.json', treeJson(schema, [...rows].reverse(), tree, { isNeutral }));
-      const table = folder.write('table.csv', [...reconciledCsv(schema, rows, { isNeutral })].join(''));
-      expect(readResult(schema, table)().rows).toEqual(rows);
-    },
-  );
 });

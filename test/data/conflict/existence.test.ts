@@ -3,6 +3,7 @@ import { buildConflictTable, type ConflictRow } from '../../../src/data/conflict
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { classify, existenceBound, isOpened } from '../../../src/data/conflict/key-class.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
@@ -24,7 +25,7 @@ const copiesOf = (copies: readonly Readonly<Record<string, number>>[]): Value[][
 const outcomeOf = (copies: readonly Readonly<Record<string, number>>[], faults: number): Outcome =>
   reconcileOutcome(requestOf(VOTE, faults, copiesOf(copies), { opened }));
 const tableOf = (outcome: Outcome): Record<string, number> =>
-  Object.fromEntries(outcome.rows.map(({ values: [isin, qty] }) => [isin, Number(qty)]));
+  Object.fromEntries(sortedRows(outcome).map(({ values: [isin, qty] }) => [isin, Number(qty)]));
 const keyOf = ({ entry }: Outcome['breaks'][number]): string => String(entry?.values[0]);
 
 /** Seven datasets, two of which may lie: who holds what of five positions. */
@@ -85,7 +86,7 @@ describe('where absence is a vote, existence', () => {
       { Y1: 100, Y2: 200, Y3: 300 },
     ] as const;
     const outcome = outcomeOf([halves[0], halves[0], halves[1], halves[1]], 1);
-    expect(outcome.rows).toEqual([]);
+    expect(sortedRows(outcome)).toEqual([]);
     expect(outcome.totals).toEqual({ unanimous: 0, settled: 0, disputed: 6, unvouched: 0, unresolved: 6 });
     expect(outcome.breaks).toHaveLength(6);
     for (const { state, reason, dissenters } of outcome.breaks)

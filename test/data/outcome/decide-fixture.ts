@@ -2,6 +2,7 @@ import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import type { KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -51,7 +52,7 @@ export const split = [row('Ada', 100n), row('Ada', 103n, 'high', 'b1'), row('Eve
 export const decide = (given: KeyRule, request = requestFor(split)): Outcome =>
   reconcileOutcome(request, { decide: given });
 
-export const valuesOf = (outcome: Outcome) => outcome.rows[0]?.values;
+export const valuesOf = (outcome: Outcome) => sortedRows(outcome)[0]?.values;
 
 /** Returns the reason for which each field is unresolved. */
 export const reasonsOf = (outcome: Outcome) =>

@@ -4,6 +4,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decideFields } from '../../../src/data/outcome/decide.js';
 import type { DisputedKey, KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import {
   decide,
@@ -307,7 +308,7 @@ describe('a function of the host over disputed keys', () => {
       },
       requestOf(schema, 1, tables, { opened: () => true }),
     );
-    const byKey = new Map(outcome.rows.map(({ values }) => [values[0], values]));
+    const byKey = new Map(sortedRows(outcome).map(({ values }) => [values[0], values]));
     expect(byKey.get(1n)).toEqual([1n, undefined, undefined, undefined, undefined]);
     expect(byKey.get(2n)).toEqual([2n, 'Eve', 1n, null, null]);
     expect(outcome.totals).toMatchObject({ disputed: 2, unresolved: 1 });

@@ -4,6 +4,7 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { classify, isOpened } from '../../../src/data/conflict/key-class.js';
 import { describeOutcome, type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -54,9 +55,9 @@ describe('an empty field that makes no claim', () => {
       [null, 2],
       [null, 3],
     ] as const;
-    expect(outcomeOf(ABSTAIN, 1, copies).rows[0]!.values).toEqual([1n, 'x', 1n]);
+    expect(sortedRows(outcomeOf(ABSTAIN, 1, copies))[0]!.values).toEqual([1n, 'x', 1n]);
     for (const empty of ['value', undefined] as const)
-      expect(outcomeOf(contacts(empty), 1, copies).rows[0]!.values).toEqual([1n, null, 1n]);
+      expect(sortedRows(outcomeOf(contacts(empty), 1, copies))[0]!.values).toEqual([1n, null, 1n]);
   });
 
   it('is no dissent: its bank is on a side of its own, and no break is told for it alone', () => {
@@ -67,7 +68,7 @@ describe('an empty field that makes no claim', () => {
       [null, 1],
     ] as const;
     const outcome = outcomeOf(ABSTAIN, 1, copies);
-    expect([outcome.rows[0]!.values, outcome.breaks]).toEqual([[1n, 'x', 1n], []]);
+    expect([sortedRows(outcome)[0]!.values, outcome.breaks]).toEqual([[1n, 'x', 1n], []]);
     const odd = outcomeOf(ABSTAIN, 1, [
       ['x', 1],
       ['x', 1],
@@ -110,8 +111,8 @@ describe('an empty field that makes no claim', () => {
       ['x', null],
       ['x', null],
     ] as const;
-    expect(outcomeOf(ABSTAIN, 1, copies).rows[0]!.values[2]).toBe(7n);
-    expect(outcomeOf(contacts('value'), 1, copies).rows[0]!.values[2]).toBeNull();
+    expect(sortedRows(outcomeOf(ABSTAIN, 1, copies))[0]!.values[2]).toBe(7n);
+    expect(sortedRows(outcomeOf(contacts('value'), 1, copies))[0]!.values[2]).toBeNull();
   });
 
   it('still holds the record: the key exists, and needs no vouching of its fields', () => {
@@ -126,7 +127,7 @@ describe('an empty field that makes no claim', () => {
       [null, 2],
       [null, 3],
     ]);
-    expect(outcome.rows[0]!.values[1]).toBeUndefined();
+    expect(sortedRows(outcome)[0]!.values[1]).toBeUndefined();
     expect(described(outcome)).toContain('phone unresolved ');
   });
 
@@ -138,8 +139,8 @@ describe('an empty field that makes no claim', () => {
       ['y', 3],
       ['z', 4],
     ] as const;
-    expect(outcomeOf(contacts('abstain', trusted), 1, copies).rows[0]!.values[1]).toBe('x');
-    expect(outcomeOf(contacts('value', trusted), 1, copies).rows[0]!.values[1]).toBeNull();
+    expect(sortedRows(outcomeOf(contacts('abstain', trusted), 1, copies))[0]!.values[1]).toBe('x');
+    expect(sortedRows(outcomeOf(contacts('value', trusted), 1, copies))[0]!.values[1]).toBeNull();
   });
 });
 
@@ -153,7 +154,7 @@ describe('a field that nobody claims', () => {
 
   it('has no value, by a rule that is named', () => {
     const outcome = outcomeOf(ABSTAIN, 1, copies);
-    expect(outcome.rows[0]!.values[1]).toBeNull();
+    expect(sortedRows(outcome)[0]!.values[1]).toBeNull();
     expect(outcome.explanations.find(({ field }) => field === 'phone')).toMatchObject({
       value: null,
       rule: 'abstain',
@@ -163,9 +164,9 @@ describe('a field that nobody claims', () => {
 
   it('has none though f banks withhold theirs, and is open where more do, one of whom may be honest', () => {
     const hiding = (count: number) => (row: ConflictRow, version: number) => opened(row) && version > count;
-    expect(outcomeOf(ABSTAIN, 1, copies, { opened: hiding(1) }).rows[0]!.values[1]).toBeNull();
+    expect(sortedRows(outcomeOf(ABSTAIN, 1, copies, { opened: hiding(1) }))[0]!.values[1]).toBeNull();
     const open = outcomeOf(ABSTAIN, 1, copies, { opened: hiding(2) });
-    expect(open.rows[0]!.values[1]).toBeUndefined();
+    expect(sortedRows(open)[0]!.values[1]).toBeUndefined();
     expect(open.breaks.find(({ field }) => field === 'phone')!.reason).toContain('2 holders are withheld');
   });
 });

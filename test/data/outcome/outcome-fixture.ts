@@ -1,5 +1,6 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Outcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -43,7 +44,9 @@ export const rowsWith = (...changes: (Row | number)[]): Row[] => {
 export const root = (outcome: Outcome): string => toHex(outcome.root);
 
 export const rowFor = (outcome: Outcome, id: number) =>
-  outcome.rows.find(({ values }) => values[0] === BigInt(id));
+  sortedRows(outcome).find(({ values }) => values[0] === BigInt(id));
 
 export const names = (schema: Schema, outcome: Outcome): string[] =>
-  outcome.rows.map(({ values }) => formatKey(schema, values as Value[])).sort();
+  sortedRows(outcome)
+    .map(({ values }) => formatKey(schema, values as Value[]))
+    .sort();

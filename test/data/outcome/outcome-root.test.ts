@@ -4,6 +4,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { reconcileOutcome, totalsCodec } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { ABSTAIN, account, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
@@ -43,11 +44,11 @@ describe('the result', () => {
         const outcomes = tables.map((_, self) =>
           reconcileOutcome(requestOf(schema, faults, tables, { self, opened, closed })),
         );
-        for (const { root: other, totals, rows, explanations } of outcomes)
-          expect({ root: other, totals, rows, explanations }).toEqual({
+        for (const { root: other, totals, base, list, explanations } of outcomes)
+          expect({ root: other, totals, rows: sortedRows({ base, list }), explanations }).toEqual({
             root: outcomes[0]!.root,
             totals: outcomes[0]!.totals,
-            rows: outcomes[0]!.rows,
+            rows: sortedRows(outcomes[0]!),
             explanations: outcomes[0]!.explanations,
           });
       }),
@@ -67,7 +68,7 @@ describe('the result', () => {
         expect(unresolved).toBeLessThanOrEqual(disputed);
         expect(outcome.breaks.every(({ reason }) => reason.length > 0)).toBe(true);
         const broken = new Set(outcome.breaks.map(({ id }) => toHex(id)));
-        expect(outcome.rows.length + broken.size).toBeGreaterThanOrEqual(union.size);
+        expect(sortedRows(outcome).length + broken.size).toBeGreaterThanOrEqual(union.size);
       }),
       { numRuns: 100 },
     );
@@ -77,7 +78,7 @@ describe('the result', () => {
     fc.assert(
       fc.property(anyDatasets, ({ schema, faults, tables }) => {
         const outcome = reconcileOutcome(requestOf(schema, faults, tables, { opened: () => true }));
-        for (const { values } of outcome.rows)
+        for (const { values } of sortedRows(outcome))
           expect(tables.flat().some((row) => row[0] === values[0] && row[1] === (values[1] ?? row[1]))).toBe(
             true,
           );

@@ -3,6 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -14,8 +15,10 @@ describe('unanimous records', () => {
 
   it('stand as they are, in key-digest order, without a break or an explanation', () => {
     expect(names(VOTE, outcome)).toEqual(['1', '2', '3', '4', '5']);
-    expect(outcome.rows.map(({ keyDigest }) => toHex(keyDigest))).toEqual(
-      outcome.rows.map(({ keyDigest }) => toHex(keyDigest)).sort(),
+    expect(sortedRows(outcome).map(({ keyDigest }) => toHex(keyDigest))).toEqual(
+      sortedRows(outcome)
+        .map(({ keyDigest }) => toHex(keyDigest))
+        .sort(),
     );
     expect(outcome.totals).toEqual({ unanimous: 5, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 });
     expect([outcome.breaks, outcome.explanations]).toEqual([[], []]);
@@ -42,7 +45,7 @@ describe('unanimous records', () => {
 
   it('of nobody are a result, too', () => {
     const empty = reconcileOutcome(requestOf(VOTE, 1, [[], [], [], []]));
-    expect(empty.rows).toEqual([]);
+    expect(sortedRows(empty)).toEqual([]);
     expect(root(empty)).not.toBe(root(outcome));
   });
 });
@@ -88,7 +91,7 @@ describe('a settled key', () => {
 
   it('has another root than the same record held by all: the totals are under it, too', () => {
     const unanimous = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
-    expect(outcome.rows).toEqual(unanimous.rows);
+    expect(sortedRows(outcome)).toEqual(sortedRows(unanimous));
     expect(root(outcome)).not.toBe(root(unanimous));
   });
 
@@ -224,7 +227,7 @@ describe('a disputed key', () => {
     });
     const tables: Row[][] = [[[1n, 'x', 'y']], [[1n, 'x', 'z']], [[1n, 'w', 'y']], [[1n, 'x', 'y']]];
     const outcome = reconcileOutcome(requestOf(plain, 1, tables, { opened: () => true }));
-    expect(outcome.rows.map(({ values }) => values)).toEqual([[1n, 'x', 'y']]);
+    expect(sortedRows(outcome).map(({ values }) => values)).toEqual([[1n, 'x', 'y']]);
     expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 0 });
     expect(outcome.breaks).toMatchObject([
       { field: 'a', state: 'divergent', agreed: 'x', dissenters: ['bank-2'] },
@@ -287,7 +290,7 @@ describe('a closed key', () => {
     for (const row of [first!, second!]) {
       const outcome = reconcileOutcome({ ...one, closed: new Map([[row, 'rate-limit']]) });
       expect(outcome.totals).toEqual({ unanimous: 3, settled: 1, disputed: 1, unvouched: 0, unresolved: 1 });
-      expect(outcome.rows).toHaveLength(4);
+      expect(sortedRows(outcome)).toHaveLength(4);
       expect(root(outcome)).not.toBe(root(reconcileOutcome(one)));
     }
   });

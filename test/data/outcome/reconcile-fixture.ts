@@ -1,4 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import type { Base, BaseRow } from '../../../src/data/base/base.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
 import { buildConflictTable, type ConflictRow } from '../../../src/data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
@@ -14,7 +17,7 @@ const KEY = new SketchKey(VIEW_KEY);
 /**
  * Builds the request from which bank `self` computes the result of these inputs. It holds the common set, the
  * conflict table, the winners of settled keys, and the versions of disputed keys that `opened` selects. The
- * rows that `closed` selects are closed.
+ * rows that `closed` selects are closed. The common set is stated against `base`, which is empty by default.
  */
 export function requestOf(
   schema: Schema,
@@ -25,6 +28,7 @@ export function requestOf(
     readonly opened?: (row: ConflictRow, version: number) => boolean;
     readonly closed?: (row: ConflictRow) => boolean;
     readonly statistics?: OpenedStatistics;
+    readonly base?: Base;
   } = {},
 ): ReconcileRequest {
   const { self = 0, opened = () => false, closed = () => false, statistics = null } = options;
@@ -45,12 +49,17 @@ export function requestOf(
     { faults, absence: schema.absence, abstains: mayAbstain(schema) },
   );
   const conflicts = new Set(table.rows.map((row) => toHex(byId.get(toHex(row.id))!)));
+  const { base = memoryBases({ schema, oprf: null }).empty } = options;
+  const own = datasets[self]!;
+  const baseRows = new Map<ConflictRow, BaseRow>();
   const local = new Map<ConflictRow, Entry>();
   const versions = new Map<ConflictRow, (Entry | null)[]>();
   for (const row of table.rows) {
     const keyDigest = byId.get(toHex(row.id))!;
-    const own = datasets[self]!.get(keyDigest);
-    if (own) local.set(row, own);
+    const held = own.get(keyDigest);
+    if (held) local.set(row, held);
+    const baseRow = base.find(keyDigest);
+    if (baseRow) baseRows.set(row, baseRow);
     versions.set(
       row,
       row.digests.map((_, i) => {
@@ -60,11 +69,19 @@ export function requestOf(
       }),
     );
   }
+  const claims = claimsOf(base, own);
+  const isCommon = (row: number) => !conflicts.has(toHex(claims.records.store.entry(row).keyDigest));
+  const contested = new Set([...baseRows.values()].map(({ number }) => number));
   return {
     schema,
     faults,
     banks: tables.map((_, i) => `bank-${i}`),
-    common: datasets[self]!.entries.filter(({ keyDigest }) => !conflicts.has(toHex(keyDigest))),
+    common: {
+      base,
+      records: claims.records.subset(claims.records.rows.filter(isCommon)),
+      removed: claims.removed.filter((number) => !contested.has(number)),
+    },
+    baseRows,
     table,
     closed: new Map(table.rows.filter(closed).map((row) => [row, 'rate-limit'])),
     versions,

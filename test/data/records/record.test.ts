@@ -5,11 +5,11 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import {
   decodeRecord,
-  encodePartialRecord,
   encodeRecord,
   formatKey,
   keyDigest,
   MAX_RECORD_BYTES,
+  partialRecordCodec,
   recordDigest,
 } from '../../../src/data/records/record.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
@@ -236,9 +236,9 @@ describe('digests', () => {
 
 describe('partial records', () => {
   it('tell an undecided field from an absent one', () => {
-    const undecided = encodePartialRecord(everyType, sample.with(1, undefined as never));
-    expect(undecided).not.toEqual(encodePartialRecord(everyType, sample.with(1, null)));
-    expect(undecided).not.toEqual(encodePartialRecord(everyType, sample));
+    const undecided = encode(partialRecordCodec(everyType), sample.with(1, undefined as never));
+    expect(undecided).not.toEqual(encode(partialRecordCodec(everyType), sample.with(1, null)));
+    expect(undecided).not.toEqual(encode(partialRecordCodec(everyType), sample));
   });
 
   it('have different bytes when they differ', () => {
@@ -248,16 +248,16 @@ describe('partial records', () => {
     fc.assert(
       fc.property(partial, partial, (a, b) => {
         const same = a.every((value, i) => value === b[i]);
-        expect(toHex(encodePartialRecord(everyType, a)) === toHex(encodePartialRecord(everyType, b))).toBe(
-          same,
-        );
+        expect(
+          toHex(encode(partialRecordCodec(everyType), a)) === toHex(encode(partialRecordCodec(everyType), b)),
+        ).toBe(same);
       }),
     );
   });
 
   it('refuse wrong values and a wrong number of them', () => {
     const invalid = expect.objectContaining({ code: 'VALUE_INVALID' });
-    expect(() => encodePartialRecord(everyType, [])).toThrow(invalid);
-    expect(() => encodePartialRecord(everyType, sample.with(0, null))).toThrow(invalid);
+    expect(() => encode(partialRecordCodec(everyType), [])).toThrow(invalid);
+    expect(() => encode(partialRecordCodec(everyType), sample.with(0, null))).toThrow(invalid);
   });
 });

@@ -8,6 +8,7 @@ import { oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { decodeWireRecord, encodeWireRecord, oprfEntry } from '../../../src/data/oprf/wire-record.js';
 import type { Outcome } from '../../../src/data/outcome/outcome.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { ledgerFiles, trackBreaks } from '../../../src/node/ledger/observations.js';
 import { checkOprfElements, withOprfElement } from '../../../src/node/ledger/oprf-elements.js';
@@ -49,8 +50,8 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
   const other = under(6n);
   const keyOf = (k: number) => plain(k).keyDigest;
   const outputOf = (k: number) => oprfOutputOf(keyOf(k), elementOf(keyOf(k)));
-  const rowsOf = ({ rows }: Pick<Outcome, 'rows'>) =>
-    rows
+  const rowsOf = (outcome: Outcome) =>
+    sortedRows(outcome)
       .map(({ values }) => values.join('='))
       .sort()
       .join(' ');
@@ -92,7 +93,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
   function issuerOf({ sealed }: EpochRun) {
     const { seal, outcome } = sealed[0]!;
     const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
-    return new ReceiptIssuer({ manifest, seal, ...outcome!, tree: outcome!.tree! }, signatures, suite);
+    return new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   }
   const absent = once(() =>
     issuerOf(tampered()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
@@ -275,8 +276,10 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.equal(seen.requests[late]!.self, null);
     },
     'a dataset with made-up OPRF elements'() {
-      const { rows, breaks } = commonResult(tampered());
-      assert.equal(rowsOf({ rows }), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
+      const outcome = commonResult(tampered());
+      const { breaks } = outcome;
+      const rows = sortedRows(outcome);
+      assert.equal(rowsOf(outcome), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
       for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, outputOf(Number(values[0])));
       assert.deepEqual(breaks.find(({ reason }) => reason.includes('another OPRF output'))?.dissenters, [
         'd',

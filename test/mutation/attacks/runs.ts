@@ -2,6 +2,7 @@
 
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
@@ -98,7 +99,8 @@ class RunNet extends Net {
     return banks.flatMap((bank) => {
       const [sealed] = this.output(bank, 'sealed');
       if (!sealed?.outcome) return [`termination: bank ${bank} has no result`];
-      const balance = sealed.outcome.rows.find(({ values }) => values[0] === BigInt(BALANCE))?.values[1];
+      const balance = sortedRows(sealed.outcome).find(({ values }) => values[0] === BigInt(BALANCE))
+        ?.values[1];
       if (sealed.seal.header.run !== run || balance !== BigInt(run))
         return [`freshness: bank ${bank} seals run ${sealed.seal.header.run} with the balance ${balance}`];
       const accusations = [...this.output(bank, 'evidence'), ...this.output(bank, 'suspected')];

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
 import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Node } from '../../../src/node/host/node.js';
@@ -289,7 +290,10 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       'termination: it does not come closer with each period',
     );
     same(
-      (await harness.within(sealing))?.map(({ inputs, outcome }) => [inputs, outcome?.rows.length]),
+      (await harness.within(sealing))?.map(({ inputs, outcome }) => [
+        inputs,
+        (outcome ? sortedRows(outcome) : undefined)?.length,
+      ]),
       ALL.map(() => [ALL, 17]),
       'termination: the chain has halted',
     );

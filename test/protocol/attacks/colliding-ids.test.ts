@@ -1,7 +1,9 @@
 // Key ids have 64 bits: who knows a view's key beforehand finds two keys with one id in 2^32 evaluations, and may bring
 // records with them into honest datasets. Here the id of one record is made that of another, under the key of view 0 alone.
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { checkDraft } from '../../../src/protocol/proposal/draft-checks.js';
@@ -79,7 +81,7 @@ function epoch(datasets: readonly Dataset[]) {
     expect(net.output(bank, 'suspected')).toEqual([]);
   }
   const { seal, outcome } = sealed.find((each) => each.outcome)!;
-  const keys = outcome!.rows.map(({ keyDigest }) => toHex(keyDigest));
+  const keys = sortedRows(outcome!).map(({ keyDigest }) => toHex(keyDigest));
   return { net, header: seal.header, has: (entry = first!) => keys.includes(toHex(entry.keyDigest)) };
 }
 

@@ -173,9 +173,9 @@ describe('an epoch with OPRF outputs', () => {
     expect(requestOprfTranscript).toHaveBeenCalledOnce();
 
     const tree = JSON.parse(folder.text('o/tree.json'));
-    for (const lie of [{ witnesses: undefined }, { witnesses: tree.witnesses.toReversed() }]) {
+    for (const lie of [{ leaves: tree.leaves.toReversed() }]) {
       folder.write('o/tree.json', JSON.stringify({ ...tree, ...lie }));
-      expect(verified).toThrow('not the result');
+      expect(verified).toThrow('not as a result is written');
     }
   });
 });

@@ -1,12 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import * as merkle from '../../../src/crypto/merkle/merkle.js';
-import { type Outcome, totalsCodec } from '../../../src/data/outcome/outcome.js';
+import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { entriesRoot } from '../../../src/data/records/records-root.js';
-import { encodeStatistics } from '../../../src/data/records/statistics.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import {
   draftSalt,
@@ -26,6 +24,7 @@ let seal: Seal;
 let open: MessageOf<'new-view'>;
 let draft: MessageOf<'draft'>['draft'];
 let outcome: Outcome;
+let request: ReconcileRequest;
 /** The one record on which the outsider has only a list of guesses: it knows all else. */
 let guesses: Dataset[];
 
@@ -36,6 +35,7 @@ beforeAll(async () => {
   );
   const net = new Net(fixture, { datasets }).start().run();
   [seal, outcome] = [net.output(0, 'sealed')[0]!.seal, net.output(0, 'sealed')[0]!.outcome!];
+  request = net.output(0, 'reconcile')[0]!.request;
   open = net.packets('new-view')[0]!.message;
   draft = net.packets('draft')[0]!.message.draft;
   guesses = Array.from({ length: 20 }, (_, i) => sampleDataset({ 5: 40 + i }, 12));
@@ -101,27 +101,5 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
 
 /** The result root as an executor computes it, with any salt. */
 function rootOf(salt: Uint8Array): Uint8Array {
-  const { entries } = sampleDataset({}, 12);
-  const statistics = hash(
-    'result',
-    salt,
-    encode(totalsCodec, outcome.totals),
-    encodeStatistics(outcome.statistics),
-  );
-  const leaves = [
-    [
-      0,
-      concatBytes(outcome.tree!.idKey, Uint8Array.of(0, 0, 0, 12), new Uint8Array(12)),
-      new Uint8Array(0),
-    ] as const,
-    ...entries.map(({ keyDigest, digest }) => [1, keyDigest, digest] as const),
-    [3, new Uint8Array(32), statistics] as const,
-  ];
-  return merkle.root(
-    leaves.map(([kind, name, content], index) => {
-      const own = hash('result-salt', hash('result-salt', salt), Uint8Array.of(0, 0, 0, index));
-      const place = Uint8Array.of(kind, 0, 0, 0, index, 0, 0, 0, leaves.length);
-      return merkle.leafHash(concatBytes(place, name, hash('result-leaf', concatBytes(own, content))));
-    }),
-  );
+  return reconcileOutcome({ ...request, salt }).root;
 }

@@ -94,7 +94,7 @@ describe('a bank that was left out', () => {
     const net = run();
     expectCaughtUp(net);
     const { request } = net.output(behind, 'reconcile')[0]!;
-    expect(request.common).toHaveLength(100);
+    expect(request.common.records.size).toBe(100);
     const fetched = net.packets('fetch').filter(({ from }) => from === behind);
     expect(fetched.every(({ to }) => to === holder)).toBe(true);
     // Forty that it errs on and two that it lacks: nothing that it has.

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
@@ -273,7 +274,7 @@ describe('a bank that lacks settled records', () => {
     );
     expect(asked.size).toBeGreaterThan(0);
     for (const bank of others(fixture)) {
-      const rows = net.output(bank, 'sealed')[0]!.outcome!.rows;
+      const rows = sortedRows(net.output(bank, 'sealed')[0]!.outcome!);
       expect(rows.find(({ values }) => values[0] === 0n)!.values[1]).toBe(0n);
     }
   });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { readOverride } from '../../../src/data/outcome/override.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { buildSchema, schemaCodec } from '../../../src/data/schema/schema.js';
 import {
@@ -65,13 +66,11 @@ describe('overrides', () => {
         const { outcome, seal, draft } = net.output(bank, 'sealed')[0]!;
         expect(seal.header.includedByRequest.length).toBe(how === 'as an input' ? 0 : 1);
         expect(outcome!.root).toEqual(seal.root);
-        expect(outcome!.rows.map(({ values }) => values.join()).sort()).toEqual([
-          '0,1,n',
-          '1,1,n',
-          '3,9,n',
-          '4,9,by people',
-          '6,9,',
-        ]);
+        expect(
+          sortedRows(outcome!)
+            .map(({ values }) => values.join())
+            .sort(),
+        ).toEqual(['0,1,n', '1,1,n', '3,9,n', '4,9,by people', '6,9,']);
         expect(seal.totals.unresolved).toBe(1);
         expect(new Set(outcome!.breaks.flatMap(({ override }) => override ?? []))).toEqual(
           new Set([4, 5, 6, 7]),
@@ -87,7 +86,7 @@ describe('overrides', () => {
       // Receipts tell what people decided from what the datasets did.
       const { outcome, seal } = net.output(0, 'sealed')[0]!;
       const issuer = new ReceiptIssuer(
-        { manifest, seal, rows: outcome!.rows, tree: outcome!.tree! },
+        { manifest, seal, ...outcome! },
         [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!),
         suite,
       );

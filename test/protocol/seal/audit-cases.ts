@@ -32,7 +32,7 @@ export function issuerOf(
   { seal, outcome }: SealedOutput,
 ): ReceiptIssuer {
   const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
-  return new ReceiptIssuer({ manifest, seal, rows: outcome!.rows, tree: outcome!.tree! }, signatures, suite);
+  return new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
 }
 
 const firstEpoch = (fixture: Fixture): SealedOutput => new Net(fixture).start().run().output(0, 'sealed')[0]!;

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { sealedTable } from '../../../src/protocol/seal/sealed-outcome.js';
@@ -35,7 +36,9 @@ const breaksOf = (result: BankResult): Record<string, string>[] => {
 
 describe('the files of a node’s outcome', () => {
   it('are those of a dry run reported for that bank, with a seal that holds', () => {
-    expect(textOf(own, 'reconciled.csv').split('\n')).toHaveLength(own.sealed.outcome!.rows.length + 2);
+    expect(textOf(own, 'reconciled.csv').split('\n')).toHaveLength(
+      sortedRows(own.sealed.outcome!).length + 2,
+    );
     const [row] = breaksOf(own);
     expect(row).toMatchObject({ state: 'divergent', bank: 'bank-3', mine_is: 'other', dissenters: 'bank-3' });
     expect(row!.mine).toMatch(/987,?654/);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
@@ -52,7 +53,9 @@ describe('OPRF outputs ahead of an epoch', () => {
     const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
       delays: [delays.toSorted(), sealDelays.toSorted(), tookMs],
       messages: traffic.total.messages,
-      rows: sealed[0]!.outcome!.rows.map(({ values }) => values.join()).sort(),
+      rows: sortedRows(sealed[0]!.outcome!)
+        .map(({ values }) => values.join())
+        .sort(),
     });
     expect(quorum!.map(figures)).toEqual(open!.map(figures));
     expect(quorum!.map(({ oprf }) => oprf!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
@@ -65,7 +68,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       network: networkPreset('partition', { banks: 4 }),
     });
     expect(record.oprf).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
-    expect([record.sealed[0]!.outcome!.rows.length, simulation.checker.violations]).toEqual([3, []]);
+    expect([sortedRows(record.sealed[0]!.outcome!).length, simulation.checker.violations]).toEqual([3, []]);
   });
 
   it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
@@ -74,7 +77,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     });
     const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
     expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 2, 0]);
-    expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
+    expect(records.map(({ sealed }) => sortedRows(sealed[0]!.outcome!).length)).toEqual([1, 5, 5]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
     expect(simulation.checker.violations).toEqual([]);
   });
@@ -271,7 +274,9 @@ describe('attacks on the OPRF', () => {
         oprf: { budget: 12, allowance: 0 },
         byzantine: { 3: name },
       });
-      const { rows, breaks } = record.sealed[0]!.outcome!;
+      const outcome = record.sealed[0]!.outcome!;
+      const { breaks } = outcome;
+      const rows = sortedRows(outcome);
       expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 12);
       expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
       expect(rows.map(({ values }) => values)).toEqual(

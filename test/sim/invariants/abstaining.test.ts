@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -44,9 +45,11 @@ describe('sources that each know a part', () => {
     const outcome = resultOf(ran);
     expect(ran.simulation.checker.violations).toEqual([]);
     expect(ran.record.complete).toBe(true);
-    for (let i = 0; i < RECORDS; i++) expect(byKey(outcome.rows).get(BigInt(i))).toEqual(truthOf(i));
+    for (let i = 0; i < RECORDS; i++) expect(byKey(sortedRows(outcome)).get(BigInt(i))).toEqual(truthOf(i));
     expect(outcome.breaks).toEqual([]);
-    expect(ran.record.sealed.map((sealed) => sealed?.outcome?.rows.length)).toEqual(Array(7).fill(RECORDS));
+    expect(
+      ran.record.sealed.map((sealed) => (sealed?.outcome ? sortedRows(sealed.outcome) : undefined)?.length),
+    ).toEqual(Array(7).fill(RECORDS));
   });
 
   it.each(['falsify', 'withhold-slices', 'silent', 'equivocate'])(
@@ -54,7 +57,7 @@ describe('sources that each know a part', () => {
     (attacker) => {
       const ran = run(some, { faults: 1, byzantine: { 2: attacker } });
       expect(ran.simulation.checker.violations).toEqual([]);
-      const rows = byKey(resultOf(ran).rows);
+      const rows = byKey(sortedRows(resultOf(ran)));
       let decided = 0;
       for (let i = 0; i < RECORDS; i++)
         for (const f of [1, 3]) {
@@ -71,7 +74,7 @@ describe('sources that each know a part', () => {
     const ran = run(alone, { faults: 1 });
     expect(ran.simulation.checker.violations).toEqual([]);
     const outcome = resultOf(ran);
-    for (const { values } of outcome.rows) expect([undefined, null]).toContain(values[1]);
+    for (const { values } of sortedRows(outcome)) expect([undefined, null]).toContain(values[1]);
     for (const sealed of ran.record.sealed)
       expect(new Set(sealed!.outcome!.breaks.map(({ id }) => id.join())).size).toBe(RECORDS);
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Break, type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
@@ -49,7 +50,11 @@ const outcomes = new Map([...requests].map(([bank, request]) => [bank, reconcile
 
 const judge = (bank: number, breaks: (right: readonly Break[]) => readonly Break[]): string[] => {
   const right = outcomes.get(bank) as Outcome;
-  return checkBreaks(facts, keys, requests.get(bank)!, { ...right, breaks: breaks(right.breaks) });
+  return checkBreaks(facts, keys, requests.get(bank)!, {
+    ...right,
+    rows: sortedRows(right),
+    breaks: breaks(right.breaks),
+  });
 };
 
 describe('the breaks that a bank tells', () => {

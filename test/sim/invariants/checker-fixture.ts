@@ -1,5 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
@@ -77,7 +79,11 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
     schema,
     faults,
     banks: ids,
-    common: [...keys.values()].filter(alike),
+    common: claimsOf(
+      memoryBases({ schema, oprf: null }).empty,
+      datasets[0]!.subset(datasets[0]!.rows.filter((row) => alike(datasets[0]!.store.entry(row)))),
+    ),
+    baseRows: new Map(),
     table,
     closed: plan.closed,
     versions,
@@ -139,7 +145,7 @@ export function violationsIn({ facts, datasets, request, rows, early, late }: Fa
   for (const bank of [0, 1, 2, 3]) {
     const right = requestOf(all, datasets, bank);
     checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
-    const outcome = { rows: rows(bank), breaks: [] };
+    const outcome = { base: right.common.base, list: { rows: rows(bank) }, breaks: [] };
     const sealed = { type: 'sealed', epoch: 0, seal: SEAL, outcome, inputs: [0, 1, 2, 3] };
     checker.onOutput(bank, sealed as unknown as Output);
   }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
@@ -125,7 +126,7 @@ describe('a dataset that shares nothing with the others', () => {
     const { record, simulation } = run(strange(6), { seed, parameters: { statistics: 'none' } });
     expect(simulation.checker.violations).toEqual([]);
     expect(record.sealed[1]!.inputs).toEqual([1, 2, 3, 4, 5]);
-    expect(record.sealed[0]!.outcome?.rows.length).toBe(200);
+    expect((record.sealed[0]!.outcome ? sortedRows(record.sealed[0]!.outcome) : undefined)?.length).toBe(200);
   });
 
   it('is one where the draft would be partial without it', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { keyDigest } from '../../../src/data/records/record.js';
 import {
@@ -74,7 +75,10 @@ function expectDisclosed({ simulation, record, honest, outputs }: Ran): void {
  */
 function accuracy({ record, honest }: Ran, records: number): Record<'decided' | 'exact' | 'near', number[]> {
   const rows = new Map(
-    record.sealed[honest[0]!]!.outcome!.rows.map(({ keyDigest, values }) => [toHex(keyDigest), values]),
+    sortedRows(record.sealed[honest[0]!]!.outcome!).map(({ keyDigest, values }) => [
+      toHex(keyDigest),
+      values,
+    ]),
   );
   const count = { decided: [0, 0, 0, 0], exact: [0, 0, 0, 0], near: [0, 0, 0, 0] };
   for (let i = 0; i < records; i++) {

@@ -132,14 +132,14 @@ describe('a function that computes the whole result', () => {
     const root = new Uint8Array(32).fill(7);
     const empty: Reconcile = (request) => {
       requests = [...requests, request];
-      return { ...reconcileOutcome(request), root, rows: [], breaks: [], explanations: [] };
+      return { ...reconcileOutcome(request), root, base: request.common.base, breaks: [], explanations: [] };
     };
     const { report, rows, seal } = await run({ reconcile: empty });
     expect([report.agreement, report.violations, rows]).toEqual([true, [], []]);
     expect(report.resultRoot).toBe(toHex(root));
     expect(seal).not.toBeNull();
     expect(requests).toHaveLength(4);
-    expect(new Set(requests.map(({ common }) => common.length))).toEqual(new Set([1]));
+    expect(new Set(requests.map(({ common }) => common.records.size))).toEqual(new Set([1]));
   });
 
   it('may not stand beside rules that it would ignore', async () => {

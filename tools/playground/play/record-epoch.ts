@@ -1,4 +1,5 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
@@ -140,7 +141,11 @@ export function recordEpoch(
       at,
       bank,
       outcome
-        ? { state: `result ${toHex(seal.root).slice(0, 6)}`, done: true, decided: valuesIn(outcome.rows) }
+        ? {
+            state: `result ${toHex(seal.root).slice(0, 6)}`,
+            done: true,
+            decided: valuesIn(sortedRows(outcome)),
+          }
         : { state: 'the seal alone' },
     );
   }

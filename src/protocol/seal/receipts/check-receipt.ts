@@ -8,7 +8,7 @@ import { receiptError } from './receipt.js';
 /**
  * Verifies a receipt offline. With at most f Byzantine banks, this guarantees that the epoch's sealed result
  * makes this claim about this key. The caller must check that the epoch and the key are the expected ones. An
- * undecided key is identified by only 64 bits.
+ * undecided key that no earlier epoch decided is identified by only 63 bits.
  *
  * @param document parsed JSON of any shape
  * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for an

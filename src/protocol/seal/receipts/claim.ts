@@ -1,8 +1,12 @@
 // Verifies that the leaves of a receipt are signed and prove its claim. check-receipt.ts adds the check of OPRF transcripts.
+
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
+import { decode, u32 } from '../../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { leafHash } from '../../../crypto/merkle/layers.js';
 import { verifyInclusion } from '../../../crypto/merkle/verify.js';
 import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
+import { BASE_ENTRY_LENGTH, opensGap, opensRow } from '../../../data/base/opening.js';
 import {
   classContent,
   LEAF,
@@ -10,14 +14,15 @@ import {
   readEntry,
   readHead,
   rowContent,
-  rowDigest,
   type TreeEntry,
 } from '../../../data/outcome/result-tree.js';
+import { writeRecord } from '../../../data/records/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
+import type { Value } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
 import type { SignatureSuite } from '../../signing/suite.js';
-import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
+import { type CoseReceipt, decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {
   digestOfKey,
   expectNormalKey,
@@ -84,7 +89,7 @@ export function checkReceiptWith(
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
-  const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
+  const absentByOverride = claim.state === 'absent' ? readHead(readEntry(entries[0]!)).absentByOverride : 0;
   return {
     dryRun: manifest.dryRun,
     consortiumId,
@@ -107,13 +112,12 @@ function provenEntry(
   leaf: ReceiptDocument['leaves'][number],
   signed: Map<number, Uint8Array>,
   suite: SignatureSuite,
-): TreeEntry {
+): Uint8Array {
   const bytes = fromHex(leaf.entry);
-  const entry = readEntry(bytes);
   const banks = new Set<number>();
   for (const text of leaf.receipts) {
     const cose = decodeCose(sealed, fromHex(text));
-    if (!cose || cose.index !== entry.index || cose.size !== entry.size)
+    if (!cose || !isPlaceOf(bytes, cose))
       receiptError('RECEIPT_MALFORMED', 'a COSE Receipt does not match this consortium, epoch and entry');
     verifyInclusion({ ...cose, leaf: leafHash(bytes), root: sealed.root });
     const isKnown = equalOrAbsent(signed.get(cose.bank) ?? null, cose.signature);
@@ -128,7 +132,19 @@ function provenEntry(
   const { faults } = sealed.manifest;
   if (banks.size <= faults)
     receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${faults + 1} signatures that it needs`);
-  return entry;
+  return bytes;
+}
+
+const isOfBase = (entry: Uint8Array): boolean => entry.length === BASE_ENTRY_LENGTH;
+
+/**
+ * Returns whether an entry states the place that a COSE Receipt gives it. A leaf of the base outlives its epoch, so it
+ * states only its index in the right subtree, and not the size of the tree.
+ */
+function isPlaceOf(bytes: Uint8Array, { index, size }: CoseReceipt): boolean {
+  if (isOfBase(bytes)) return index === 2 ** (31 - Math.clz32(size - 1)) + decode(u32, bytes.subarray(0, 4));
+  const entry = readEntry(bytes);
+  return index === entry.index && size === entry.size;
 }
 
 /**
@@ -157,12 +173,22 @@ function leafNameOf(
   );
 }
 
+/**
+ * Returns whether the entries of a receipt, which are under the root, prove its claim and contain nothing else.
+ * @param digest the key's name in the tree
+ */
 function provesClaim(
   schema: Schema,
-  { key, claim, salt }: ReceiptDocument,
+  receipt: ReceiptDocument,
   digest: Uint8Array,
-  entries: readonly TreeEntry[],
+  entries: readonly Uint8Array[],
 ): boolean {
+  const { key, claim, gap } = receipt;
+  const salt = receipt.salt === null ? null : fromHex(receipt.salt);
+  const baseEntry = isOfBase(entries.at(-1)!) ? entries.at(-1)! : null;
+  const others = baseEntry ? entries.slice(0, -1) : entries;
+  if (others.some(isOfBase)) return false;
+  const listed = others.map(readEntry);
   const opens = (
     [entry, ...more]: readonly TreeEntry[],
     kind: number,
@@ -173,42 +199,70 @@ function provesClaim(
     more.length === 0 &&
     entry?.kind === kind &&
     compareName(entry, name) === 0 &&
-    equalBytes(entry.commitment, leafCommitment(fromHex(salt), content));
+    equalBytes(entry.commitment, leafCommitment(salt, content));
+
   if (claim.state === 'present') {
-    const cells = new Map(Object.entries(claim.row));
-    const values = schema.fields.map((field) => {
-      const text = cells.get(field.name);
-      cells.delete(field.name);
-      return typeof text === 'string' ? parseCanonicalValue(field, text) : text;
-    });
-    return (
-      cells.size === 0 &&
-      opens(entries, LEAF.row, digest, rowContent(rowDigest(schema, values), claim.override))
-    );
+    const values = valuesOf(schema, claim.row);
+    if (!values || gap) return false;
+    if (!baseEntry) return opens(listed, LEAF.row, digest, rowContent(schema, values, claim.override));
+    if (!salt || listed.length > 0 || claim.override !== undefined || values.includes(undefined))
+      return false;
+    const bytes = unlessRefused(() => writeRecord(schema, values as Value[]).slice());
+    return bytes !== null && opensRow({ entry: baseEntry, salt, keyDigest: digest, bytes });
   }
-  const [head, ...rest] = entries;
-  if (head?.kind !== LEAF.head) return false;
-  const { idKey, rows } = readHead(head);
-  const id = keyIdUnder(idKey, digest);
-  if (claim.state === 'undecided')
-    return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
+
+  const showsGap = baseEntry !== null && gap !== undefined && opensGap(readGap(baseEntry, gap), digest);
+  if (!showsGap && (baseEntry || gap)) return false;
+  const [first, ...rest] = listed;
+  const head = first?.kind === LEAF.head ? readHead(first) : null;
+  if (claim.state === 'undecided') {
+    const content = classContent(claim.class === 'unvouched');
+    if (!head) return !showsGap && opens(listed, LEAF.undecidedRow, digest, content);
+    // Without the gap, an id that a Byzantine bank made up would contradict the receipt of an inherited row.
+    if (showsGap !== head.inheritsRows) return false;
+    return opens(rest, LEAF.undecidedId, keyIdUnder(head.idKey, digest), content);
+  }
+
+  if (!head || !showsGap || salt) return false;
   expectNormalKey(schema, key);
   /**
-   * Checks that no leaf from index `first` to before `end` has this name: takes the name's neighbours off
+   * Checks that no leaf from index `start` to before `end` has this name: takes the name's neighbours off
    * `rest`, and returns whether they are adjacent.
    */
-  const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
-    const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : first - 1;
+  const isGap = (kind: number, name: Uint8Array, start: number, end: number): boolean => {
+    const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : start - 1;
     const above = rest[0]?.kind === kind && compareName(rest[0], name) > 0 ? rest.shift()!.index : end;
     return above === below + 1;
   };
+  // The list's undecided rows need no search: they are suspended in the base, so they are in no gap.
+  const firstId = 1 + head.rows;
   return (
-    salt === null &&
-    isGap(LEAF.row, digest, 1, 1 + rows) &&
-    isGap(LEAF.undecided, id, 1 + rows, head.size - 1) &&
+    isGap(LEAF.row, digest, 1, firstId) &&
+    isGap(LEAF.undecidedId, keyIdUnder(head.idKey, digest), firstId, firstId + head.undecidedIds) &&
     rest.length === 0
   );
 }
+
+/** Parses the row of a claim, or returns null if it has a member that is not a field. */
+function valuesOf(
+  schema: Schema,
+  row: Readonly<Record<string, string | null>>,
+): (Value | undefined)[] | null {
+  const cells = new Map(Object.entries(row));
+  const values = schema.fields.map((field) => {
+    const text = cells.get(field.name);
+    cells.delete(field.name);
+    return typeof text === 'string' ? parseCanonicalValue(field, text) : text;
+  });
+  return cells.size === 0 ? values : null;
+}
+
+const readGap = (entry: Uint8Array, gap: NonNullable<ReceiptDocument['gap']>) => ({
+  entry,
+  salt: fromHex(gap.salt),
+  keyDigest: fromHex(gap.keyDigest),
+  nextKeyDigest: fromHex(gap.nextKeyDigest),
+});
 
 const compareName = (entry: TreeEntry, name: Uint8Array): number =>
   compareBytes(entry.name.subarray(0, name.length), name);

@@ -1,11 +1,10 @@
 import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
-import { keyDigestOrOprfOutput } from '../../../data/oprf/wire-record.js';
-import type { OutcomeRow } from '../../../data/outcome/outcome.js';
-import { ResultLeaves, rowDigest, type TreeOpening } from '../../../data/outcome/result-tree.js';
-import { keyDigest } from '../../../data/records/record.js';
-import { formatValue, type Value } from '../../../data/schema/value.js';
+import type { LeafProof } from '../../../data/base/opening.js';
+import { findRow, type ListedRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
+import { ResultTree } from '../../../data/outcome/result-tree.js';
+import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
 import type { Suite } from '../../signing/suite.js';
@@ -22,43 +21,31 @@ import {
 } from './receipt.js';
 
 /** A sealed result with everything needed to issue receipts for it. */
-export interface SealedResult {
+export interface SealedResult extends Result {
   /** The manifest under which the result was sealed. */
   readonly manifest: Manifest;
   /** The seal, which is not verified here. */
   readonly seal: Seal;
-  /** All rows, in any order. */
-  readonly rows: readonly Pick<OutcomeRow, 'values' | 'oprfElement'>[];
-  /** The data that rebuilds the Merkle tree from the rows: the `tree` member of the epoch's outcome. */
-  readonly tree: TreeOpening;
 }
 
 /**
- * Rebuilds the Merkle tree of a result.
- * @throws `RESULT_NOT_SEALED` if its root is not the seal's; `ValueError`
+ * Rebuilds the Merkle tree of a result from its list and the root of its base.
+ * @throws `RESULT_NOT_SEALED` if its root is not the seal's
  */
-export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
-  const rows = given
-    .map(({ values, oprfElement }) => {
-      const plain = keyDigest(schema, values as Value[]);
-      return {
-        values,
-        oprfElement,
-        plain,
-        keyDigest: keyDigestOrOprfOutput(plain, oprfElement),
-        digest: rowDigest(schema, values),
-      };
-    })
-    .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-  const leaves = new ResultLeaves(tree, rows);
-  const merkle = new MerkleTree(leaves.hashes());
-  if (!equalBytes(merkle.root, seal.root))
+export function sealedTree(result: Result & Pick<SealedResult, 'seal'>): ResultTree {
+  const tree = new ResultTree(result);
+  const { root, header } = result.seal;
+  if (!equalBytes(tree.root, root))
     receiptError(
       'RESULT_NOT_SEALED',
-      `these rows and their tree are not the result of epoch ${seal.header.epoch}`,
+      `these rows and their tree are not the result of epoch ${header.epoch}`,
     );
-  return { rows, leaves, merkle };
+  return tree;
 }
+
+type Leaf = ReceiptDocument['leaves'][number];
+/** The members of a receipt that depend on what the result says about the key. */
+type Proof = Pick<ReceiptDocument, 'claim' | 'salt' | 'gap' | 'leaves'>;
 
 /**
  * Finds a name in a sorted list by binary search. Returns its index or, if it is missing, the indices of its
@@ -83,13 +70,13 @@ function search<T>(list: readonly T[], nameOf: (item: T) => Uint8Array, name: Ui
  */
 export class ReceiptIssuer {
   readonly #sealed: SealedRoot;
-  readonly #opening: TreeOpening;
-  readonly #tree: ReturnType<typeof sealedTree>;
+  readonly #result: Result;
+  readonly #tree: ResultTree;
+  readonly #listTree: MerkleTree;
   readonly #signatures: RootSignature[] = [];
-  #byPlainKey: ReturnType<typeof sealedTree>['rows'] | undefined;
 
   /**
-   * Rebuilds the result's tree, which hashes every row once.
+   * Hashes the result's list. The base is read only for each receipt, and must not be pruned meanwhile.
    * @param signatures root signatures, of which the first f + 1 valid ones of distinct banks are used
    * @throws {@link ReceiptError} `RECEIPT_NOT_SIGNED` or `RESULT_NOT_SEALED`; `ValueError`
    */
@@ -109,17 +96,19 @@ export class ReceiptIssuer {
         'RECEIPT_NOT_SIGNED',
         `the root has ${taken.length} of the ${manifest.faults + 1} signatures that a receipt needs`,
       );
-    this.#opening = result.tree;
+    this.#result = result;
     this.#tree = sealedTree(result);
+    this.#listTree = new MerkleTree(this.#tree.listHashes);
   }
 
   /**
    * Returns a receipt that proves what the result says about a key.
    * @param key the text of each key field, as `formatValue` writes it
    * @param options `absence` permits a proof that the key is absent. That proof reveals the digests of up to
-   * two other keys and the ids of up to two undecided ones, so a reader can test guesses of those keys. It
-   * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. There, a key
-   * without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
+   * four other keys and the ids of up to two undecided ones, so a reader can test guesses of those keys. It
+   * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. An undecided key
+   * that an inherited table lacks also needs `absence`, and reveals two key digests. Under the `private` profile, a
+   * key without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
    * request it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT` or `RECEIPT_NOT_PROVEN`;
    * `OprfProtocolError`; `ValueError`
@@ -131,64 +120,111 @@ export class ReceiptIssuer {
     const { manifest } = this.#sealed;
     const { absence = false, transcript } = options;
     const digest = digestOfKey(manifest.schema, key);
-    if (!manifest.oprf) return this.#receiptFor(key, digest, absence);
-    this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
-    const index = search(this.#byPlainKey, ({ plain }) => plain, digest);
-    const row = typeof index === 'number' ? this.#byPlainKey[index] : undefined;
-    if (row?.oprfElement)
-      return { ...this.#receiptFor(key, row.keyDigest, absence), witness: toHex(row.oprfElement) };
+    const row = findRow(this.#result, digest);
+    if (row) {
+      const receipt = this.#document(key, this.#proveRow(row));
+      return row.oprfElement ? { ...receipt, witness: toHex(row.oprfElement) } : receipt;
+    }
+    if (!manifest.oprf) return this.#document(key, this.#proveNoRow(key, digest, absence));
     if (!transcript) {
       const reason = 'the key has no row, so its receipt needs a transcript of its OPRF output from a quorum';
       throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TRANSCRIPT', reason, digest }, reason);
     }
-    return {
-      ...this.#receiptFor(key, provenOprfOutput(manifest, digest, transcript), absence),
-      transcript: toHex(transcript),
+    const proof = this.#proveNoRow(key, provenOprfOutput(manifest, digest, transcript), absence);
+    return { ...this.#document(key, proof), transcript: toHex(transcript) };
+  }
+
+  #proveRow({ keyDigest, values, override }: ListedRow): Proof {
+    const { base, list } = this.#result;
+    const cells = base.format.schema.fields.flatMap((field, f) => {
+      const value = values[f];
+      return value === undefined ? [] : [[field.name, value === null ? null : formatValue(field, value)]];
+    });
+    const claim: ReceiptClaim = {
+      state: 'present',
+      row: Object.fromEntries(cells),
+      ...(override && { override }),
     };
+    const listed = search(list.rows, (each) => each.keyDigest, keyDigest);
+    if (typeof listed === 'number') return this.#openListed(claim, 1 + listed);
+    const opening = base.openRow(base.findByDigest(keyDigest)!.number)!;
+    return { claim, salt: toHex(opening.salt), leaves: [this.#baseLeaf(opening)] };
   }
 
   /** @param digest the key's name in the tree: its digest, or under the `private` profile its OPRF output */
-  #receiptFor(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
+  #proveNoRow(key: readonly string[], digest: Uint8Array, absence: boolean): Proof {
     const { schema, oprf } = this.#sealed.manifest;
-    const { rows } = this.#tree;
-    const { undecided, idKey } = this.#opening;
-    const row = search(rows, (each) => each.keyDigest, digest);
-    if (typeof row === 'number') {
-      const cells = schema.fields.flatMap((field, f) => {
-        const value = rows[row]!.values[f];
-        return value === undefined ? [] : [[field.name, value === null ? null : formatValue(field, value)]];
-      });
-      const override = this.#tree.leaves.overrides.get(row);
-      return this.#document(
-        key,
-        { state: 'present', row: Object.fromEntries(cells), ...(override && { override }) },
-        [1 + row],
+    const { rows, undecidedIds, undecidedRows, idKey, inheritsRows } = this.#result.list;
+    const firstId = 1 + rows.length;
+    const undecided = ({ unvouched }: UndecidedKey): ReceiptClaim => ({
+      state: 'undecided',
+      class: unvouched ? 'unvouched' : 'disputed',
+    });
+    const expectPermitted = (state: string, neighbours: string): void => {
+      const cause = oprf ? 'was not asked for' : `lets up to ${neighbours} neighbouring keys be guessed`;
+      if (!absence) receiptError('RECEIPT_KEY_ABSENT', `the key is ${state}, and a proof of that ${cause}`);
+    };
+
+    const suspended = search(undecidedRows, ({ name }) => name, digest);
+    if (typeof suspended === 'number')
+      return this.#openListed(
+        undecided(undecidedRows[suspended]!),
+        firstId + undecidedIds.length + suspended,
       );
+
+    const id = search(undecidedIds, ({ name }) => name, keyIdUnder(idKey, digest));
+    if (typeof id === 'number') {
+      const opened = this.#openListed(undecided(undecidedIds[id]!), firstId + id);
+      const proof = { ...opened, leaves: [this.#listLeaf(0), ...opened.leaves] };
+      if (!inheritsRows) return proof;
+      expectPermitted('undecided and absent from the agreed rows', 'two');
+      return this.#withGap(proof, digest);
     }
-    const open = search(undecided, ({ id }) => id, keyIdUnder(idKey, digest));
-    const first = 1 + rows.length;
-    if (typeof open === 'number')
-      return this.#document(
-        key,
-        { state: 'undecided', class: undecided[open]!.unvouched ? 'unvouched' : 'disputed' },
-        [0, first + open],
-      );
+
     expectNormalKey(schema, key);
-    if (!absence)
-      receiptError(
-        'RECEIPT_KEY_ABSENT',
-        `the key is absent, and a proof of that ${oprf ? 'was not asked for' : 'lets up to four neighbouring keys be guessed'}`,
-      );
-    return this.#document(key, { state: 'absent' }, [
-      0,
-      ...row.map((i) => 1 + i),
-      ...open.map((i) => first + i),
+    expectPermitted('absent', 'six');
+    const neighbours = search(rows, (each) => each.keyDigest, digest) as number[];
+    const indices = [0, ...neighbours.map((i) => 1 + i), ...id.map((i) => firstId + i)];
+    const leaves = indices.map((index) => this.#listLeaf(index));
+    return this.#withGap({ claim: { state: 'absent' }, salt: null, leaves }, digest);
+  }
+
+  #openListed(claim: ReceiptClaim, index: number): Proof {
+    return { claim, salt: toHex(this.#tree.salt(index)), leaves: [this.#listLeaf(index)] };
+  }
+
+  /** Adds the proof that the base lacks a key. Every key of the base has a row or is in the list, so it exists. */
+  #withGap(proof: Proof, digest: Uint8Array): Proof {
+    const opening = this.#result.base.openGap(digest)!;
+    const gap = {
+      salt: toHex(opening.salt),
+      keyDigest: toHex(opening.keyDigest),
+      nextKeyDigest: toHex(opening.nextKeyDigest),
+    };
+    return { ...proof, gap, leaves: [...proof.leaves, this.#baseLeaf(opening)] };
+  }
+
+  #listLeaf(index: number): Leaf {
+    return this.#leaf(this.#tree.entry(index), index, [
+      ...this.#listTree.proof(index),
+      ...this.#tree.pathAboveList,
     ]);
   }
 
-  #document(key: readonly string[], claim: ReceiptClaim, indices: readonly number[]): ReceiptDocument {
+  #baseLeaf({ number, entry, path }: LeafProof): Leaf {
+    return this.#leaf(entry, this.#tree.baseOffset + number, [...path, this.#tree.listRoot]);
+  }
+
+  #leaf(entry: Uint8Array, index: number, proof: readonly Uint8Array[]): Leaf {
+    const inclusion = { size: this.#tree.size, index, proof };
+    const receipts = this.#signatures.map((each) =>
+      toHex(encodeCose(this.#sealed, { ...each, ...inclusion })),
+    );
+    return { entry: toHex(entry), receipts };
+  }
+
+  #document(key: readonly string[], proof: Proof): ReceiptDocument {
     const { manifest, epoch, root } = this.#sealed;
-    const { leaves, merkle } = this.#tree;
     return {
       format: 'concordat-receipt',
       version: 1,
@@ -196,15 +232,7 @@ export class ReceiptIssuer {
       epoch,
       resultRoot: toHex(root),
       key,
-      claim,
-      salt: claim.state === 'absent' ? null : toHex(leaves.salt(indices.at(-1)!)),
-      leaves: indices.map((index) => {
-        const inclusion = { size: leaves.size, index, proof: merkle.proof(index) };
-        const receipts = this.#signatures.map((each) =>
-          toHex(encodeCose(this.#sealed, { ...each, ...inclusion })),
-        );
-        return { entry: toHex(leaves.entry(index)), receipts };
-      }),
+      ...proof,
     };
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Receipts prove to a third party what a sealed result says about one key, without showing other rows. Each
  * leaf of a receipt comes with COSE Receipts (RFC 9942) of f + 1 banks, which hold a Merkle inclusion proof
- * (RFC 9162). The proof of absence, by neighbouring leaves of the sorted tree, is our own addition.
+ * (RFC 9162). The proof of absence, by a gap in the base and neighbouring leaves of the sorted list, is our own addition.
  */
 
 import * as v from 'valibot';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { BASE_ENTRY_LENGTH } from '../../../data/base/opening.js';
 import { ENTRY_LENGTH } from '../../../data/outcome/result-tree.js';
 import { keyDigest } from '../../../data/records/record.js';
 import type { Field } from '../../../data/schema/field.js';
@@ -33,11 +34,11 @@ export type ReceiptError = {
     | 'RECEIPT_NOT_SIGNED'
     /** The leaves are under the root, but do not prove the claim. */
     | 'RECEIPT_NOT_PROVEN'
-    /** The key is absent, and a proof of absence was not requested. */
+    /** The key has no row, and its receipt would show neighbouring keys, which `absence` did not permit. */
     | 'RECEIPT_KEY_ABSENT'
     /** The profile is `private`, the key has no row, and no transcript of its OPRF output was given. */
     | 'RECEIPT_NEEDS_TRANSCRIPT'
-    /** The Merkle tree rebuilt from the given `rows` and `tree` does not have the sealed root. */
+    /** The given result does not have the sealed root. */
     | 'RESULT_NOT_SEALED';
   /** An explanation for human readers. */
   readonly reason: string;
@@ -93,6 +94,15 @@ export interface ReceiptDocument {
   readonly claim: ReceiptClaim;
   /** The salt that opens the key's own leaf, or null if the key is absent. */
   readonly salt: string | null;
+  /** The opening of the last leaf, if the receipt shows that the table of whole rows lacks the key. */
+  readonly gap?: {
+    /** The salt of the gap. */
+    readonly salt: string;
+    /** The key digest before the gap. */
+    readonly keyDigest: string;
+    /** The key digest after the gap. */
+    readonly nextKeyDigest: string;
+  };
   /**
    * The OPRF element of a present key under the `private` profile. The member's name is part of the file
    * format.
@@ -100,7 +110,7 @@ export interface ReceiptDocument {
   readonly witness?: string;
   /** The transcript that proves the OPRF output of an absent or undecided key under the `private` profile. */
   readonly transcript?: string;
-  /** One to five entries of the tree in tree order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
+  /** One to six entries of the tree in tree order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
 
@@ -131,17 +141,18 @@ const shape = v.strictObject({
     v.strictObject({ state: v.literal('absent') }),
   ]),
   salt: v.nullable(hexOf(32)),
+  gap: v.exactOptional(v.strictObject({ salt: hexOf(32), keyDigest: hexOf(32), nextKeyDigest: hexOf(32) })),
   witness: v.exactOptional(hexOf(32)),
   transcript: v.exactOptional(hexOf(1, 1 << 16)),
   leaves: v.pipe(
     v.array(
       v.strictObject({
-        entry: hexOf(ENTRY_LENGTH),
+        entry: v.union([hexOf(ENTRY_LENGTH), hexOf(BASE_ENTRY_LENGTH)]),
         receipts: v.pipe(v.array(hexOf(1, 2048)), v.maxLength(MAX_BANKS)),
       }),
     ),
     v.minLength(1),
-    v.maxLength(5),
+    v.maxLength(6),
   ),
 });
 

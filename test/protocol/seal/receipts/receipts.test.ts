@@ -38,10 +38,10 @@ function resultOf(present: number, undecided: number, epoch = 3) {
       BigInt(7 * id),
     ]),
   );
-  const { root, rows, tree } = reconcileOutcome(requestOf(schema, 1, datasets));
+  const { root, base, list } = reconcileOutcome(requestOf(schema, 1, datasets));
   const seal = { root, header: { epoch, schedule: range(0, 4), inputs: range(0, 4) } } as unknown as Seal;
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite)!);
-  const result = { manifest, seal, rows, tree: tree! };
+  const result = { manifest, seal, base, list };
   const issuer = new ReceiptIssuer(result, signatures, suite);
   return { result, signatures, issuer, of: (id: number) => issuer.receipt([String(id)], { absence: true }) };
 }
@@ -57,6 +57,9 @@ function codeOf(action: () => unknown): string {
     return error.code;
   }
 }
+const distinctLeaves = (leaves: ReceiptDocument['leaves']) => [
+  ...new Map(leaves.map((leaf) => [leaf.entry, leaf])).values(),
+];
 const present = range(0, 1000).map(of);
 const absent = range(1000, 1000).map(of);
 const undecided = range(5000, 20).map(of);
@@ -82,23 +85,29 @@ describe('a receipt', () => {
 
   it('of absence cannot be put together from any leaves for a key that is there', () => {
     const small = resultOf(3, 2);
-    const all = [0, 1, 2, 5000, 5001].map(small.of);
-    const leaves = [...new Map(all.flatMap((each) => each.leaves.map((leaf) => [leaf.entry, leaf] as const)))]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, leaf]) => leaf);
-    expect(leaves).toHaveLength(6);
-    for (const each of all)
-      for (const set of range(1, 62))
-        expect(
-          codeOf(() => check({ ...each, ...ABSENT, leaves: leaves.filter((_, i) => (set >> i) & 1) })),
-        ).toBe('RECEIPT_NOT_PROVEN');
+    const held = [0, 1, 2, 5000, 5001].map(small.of);
+    const listed = distinctLeaves(held.slice(3).flatMap(({ leaves }) => leaves)).sort((a, b) =>
+      a.entry < b.entry ? -1 : 1,
+    );
+    const gaps = new Map(
+      range(100, 60)
+        .map(small.of)
+        .map(({ gap, leaves }) => [gap!.salt, { gap, leaf: leaves.at(-1)! }]),
+    );
+    expect([listed.length, gaps.size]).toEqual([3, 4]);
+    for (const each of held)
+      for (const { gap, leaf } of gaps.values())
+        for (const set of range(0, 8)) {
+          const leaves = [...listed.filter((_, i) => (set >> i) & 1), leaf];
+          expect(codeOf(() => check({ ...each, ...ABSENT, gap, leaves }))).toBe('RECEIPT_NOT_PROVEN');
+        }
   });
 
   it('is not made for absence unasked, from other rows, or with the signatures of f banks', () => {
     expect(codeOf(() => issuer.receipt(['1000']))).toBe('RECEIPT_KEY_ABSENT');
-    expect(
-      codeOf(() => new ReceiptIssuer({ ...result, rows: result.rows.slice(1) }, signatures, suite)),
-    ).toBe('RESULT_NOT_SEALED');
+    expect(codeOf(() => new ReceiptIssuer({ ...result, base: other.result.base }, signatures, suite))).toBe(
+      'RESULT_NOT_SEALED',
+    );
     const one = signatures[0]!;
     expect(
       codeOf(() => new ReceiptIssuer(result, [one, one, { ...one, bank: 1 }, { ...one, bank: 9 }], suite)),
@@ -122,7 +131,7 @@ describe('a receipt', () => {
   it('has no salt but that of its own leaf, and no two leaves have one', () => {
     const salts = [...present, ...undecided].map(({ salt }) => salt!);
     expect(new Set(salts).size).toBe(1020);
-    const hidden = [...salts, toHex(result.tree.secret), toHex(result.tree.statisticsRoot)];
+    const hidden = [...salts, toHex(result.list.secret), toHex(result.list.statisticsRoot)];
     for (const each of [present[0]!, absent[0]!, undecided[0]!]) {
       const text = JSON.stringify(each);
       expect(hidden.filter((secret) => text.includes(secret))).toEqual(each.salt ? [each.salt] : []);
@@ -170,12 +179,15 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['another class', undecided, NOT_PROVEN, () => ({ claim: { state: 'undecided', class: 'disputed' } })],
   ['no head', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(1) })],
   [
-    'a neighbouring row less',
+    'an undecided neighbour less',
     absent,
     NOT_PROVEN,
     ({ leaves }) => ({ leaves: leaves.filter((_, i) => i !== 1) }),
   ],
-  ['an undecided neighbour less', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(0, -1) })],
+  ['no leaf for its gap', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(0, -1) })],
+  ['a wider gap', absent, NOT_PROVEN, ({ gap }) => ({ gap: { ...gap, keyDigest: '1'.padStart(64, '0') } })],
+  ['a gap beside a row', present, NOT_PROVEN, () => ({ gap: absent[0]!.gap })],
+  ['an override of a whole row', present, NOT_PROVEN, ({ claim }) => ({ claim: { ...claim, override: 1 } })],
   [
     'another entry',
     all,
@@ -186,7 +198,7 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['another path', all, NO_PATH, inCose(({ proof }) => ({ proof: proof.map(bent) }))],
   ['a shorter path', all, 'MERKLE_PROOF_WRONG_LENGTH', inCose(({ proof }) => ({ proof: proof.slice(1) }))],
   ['another index', all, MALFORMED, inCose(({ index }) => ({ index: index ^ 1 }))],
-  ['another size', all, MALFORMED, inCose(({ size }) => ({ size: size + 1 }))],
+  ['another size', [...absent, ...undecided], MALFORMED, inCose(({ size }) => ({ size: size + 1 }))],
   ['another epoch', all, MALFORMED, () => ({ epoch: 4 })],
   [
     'another epoch in the headers too',
@@ -221,14 +233,17 @@ describe('a forged receipt is refused', () => {
   });
 
   it('with any byte of its COSE changed, and with any member of another type', () => {
-    const each = present[5]!;
-    const bytes = fromHex(each.leaves[0]!.receipts[0]!);
+    // A leaf of the base does not state the size of the tree, so this takes a receipt from the list.
+    const each = undecided[5]!;
+    const { entry, receipts } = each.leaves[0]!;
+    const bytes = fromHex(receipts[0]!);
     const changes = [
-      ...range(0, bytes.length).map((at) =>
-        inReceipts(([, second]) => [toHex(bytes.map((byte, i) => (i === at ? byte ^ 0x20 : byte))), second])(
-          each,
-        ),
-      ),
+      ...range(0, bytes.length).map((at) => ({
+        leaves: each.leaves.with(0, {
+          entry,
+          receipts: receipts.with(0, toHex(bytes.with(at, bytes[at]! ^ 0x20))),
+        }),
+      })),
       ...Object.keys(each).flatMap((name) =>
         [undefined, null, -1, 'x', [], [null], {}].map((value) => ({ [name]: value })),
       ),

@@ -1,0 +1,86 @@
+// Turns the decisions of an epoch into the changes of its base.
+
+import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Base, BaseRow, DecidedRecord } from '../base/base.js';
+import type { Claims } from '../base/claims.js';
+import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
+import type { Dataset } from '../records/dataset.js';
+import { writeRecord } from '../records/record.js';
+import { DIGEST } from '../records/record-store.js';
+import type { Schema } from '../schema/schema.js';
+import type { Value } from '../schema/value.js';
+import type { RowDecision } from './breaks.js';
+
+/** Returns the whole record that a decision gives its key, or null if it gives none that a base can hold. */
+export function wholeRecord(schema: Schema, result: RowDecision): DecidedRecord | null {
+  if (result.type === 'settled') {
+    const { winner } = result;
+    return { keyDigest: winner.keyDigest, bytes: winner.bytes, ...keyElementOf(winner) };
+  }
+  if (result.type !== 'decided' || result.decision.values.includes(undefined)) return null;
+  const { keyDigest, oprfElement, values } = result.decision;
+  // Fields from several versions can together exceed the size limit of a record.
+  const bytes = unlessRefused(() => writeRecord(schema, values as Value[]).slice());
+  return bytes && { keyDigest, bytes, ...(oprfElement && { oprfElement }) };
+}
+
+/**
+ * Collects what the rows of the conflict table do to the base, and applies that together with the common claims. A
+ * row of the base that neither mentions is held by all inputs, so it stays, and is no longer suspended.
+ */
+export class BaseChanges {
+  readonly #written: DecidedRecord[] = [];
+  readonly #removed: number[] = [];
+  readonly #suspended: number[] = [];
+  /** The number of the conflict table's keys that have a row in the new base. */
+  contestedRows = 0;
+
+  constructor(private readonly common: Claims) {}
+
+  /** Gives a key this record. `row` is the key's row in the old base, if it has one. */
+  keep(record: DecidedRecord, row: BaseRow | undefined): void {
+    this.contestedRows++;
+    if (!row || !equalBytes(row.bytes, record.bytes)) this.#written.push(record);
+  }
+
+  remove({ number }: BaseRow): void {
+    this.#removed.push(number);
+  }
+
+  suspend({ number }: BaseRow): void {
+    this.contestedRows++;
+    this.#suspended.push(number);
+  }
+
+  /** Stores the new base and returns it. */
+  apply(salt: Uint8Array): Base {
+    const { base, records, removed } = this.common;
+    const written = this.#written.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+    const allRemoved = new Uint32Array(removed.length + this.#removed.length);
+    allRemoved.set(removed);
+    allRemoved.set(this.#removed, removed.length);
+    return base.apply({
+      salt,
+      records: { [Symbol.iterator]: () => mergeRecords(records, written) },
+      removed: allRemoved.sort(),
+      suspended: this.#suspended.sort((a, b) => a - b),
+    });
+  }
+}
+
+/** Merges two lists in key-digest order, without keeping an object for any record of the dataset. */
+function* mergeRecords({ store, rows }: Dataset, others: readonly DecidedRecord[]): Generator<DecidedRecord> {
+  let next = 0;
+  for (const row of rows) {
+    const { first, keyDigests } = store.digestsAround(row);
+    const at = DIGEST * (row - first);
+    const keyDigest = keyDigests.subarray(at, at + DIGEST);
+    while (next < others.length && compareBytes(others[next]!.keyDigest, keyDigest) < 0)
+      yield others[next++]!;
+    const bytes = store.bytes(row);
+    const oprfElement = store.oprfElements?.(row)?.subarray(0, OPRF_ELEMENT_LENGTH);
+    yield oprfElement ? { keyDigest, bytes, oprfElement } : { keyDigest, bytes };
+  }
+  yield* others.slice(next);
+}

@@ -1,0 +1,206 @@
+/**
+ * A result is the table that an epoch decided, without its breaks. It has two parts. The base (`data/base`) has the
+ * whole rows that the rules decided, and is shared with earlier epochs. The list is made anew in every epoch and has
+ * everything else, so its size is bounded by the conflict table. The functions here read both as one table.
+ */
+
+import { compareBytes, toHex } from '../../crypto/encoding/bytes.js';
+import {
+  bool,
+  type Codec,
+  fixed,
+  list,
+  mapped,
+  nullable,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import type { Base, BaseRow } from '../base/base.js';
+import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
+import { decodeRecord, keyDigest, partialRecordCodec } from '../records/record.js';
+import type { Schema } from '../schema/schema.js';
+import type { Value } from '../schema/value.js';
+
+/** A key with its decided record. */
+export interface OutcomeRow {
+  /**
+   * The SHA-256 digest of the key's canonical bytes, 32 bytes, or its OPRF output under the `private`
+   * profile.
+   */
+  readonly keyDigest: Uint8Array;
+  /**
+   * The OPRF element that links `keyDigest` to the plain key, 32 bytes. It is present only under the
+   * `private` profile.
+   */
+  readonly oprfElement?: Uint8Array;
+  /** Values in the schema's order; `undefined` where a field could not be decided. */
+  readonly values: readonly (Value | undefined)[];
+}
+
+/**
+ * A row that the base cannot hold: it has an undecided field, an override decided part of it, or its fields come
+ * from several versions and together exceed the size limit of a record.
+ */
+export interface ListedRow extends OutcomeRow {
+  /** The number of the override that decided part of the row, if any. */
+  readonly override?: number;
+}
+
+/** A key of which nothing was decided. */
+export interface UndecidedKey {
+  /**
+   * The key digest of a row of the base, 32 bytes. Any other key is named by its id in the conflict table, 8 bytes,
+   * because not all banks know it.
+   */
+  readonly name: Uint8Array;
+  /** Whether at most f banks hold the key. Otherwise it is disputed. */
+  readonly unvouched: boolean;
+}
+
+/** The part of a result that is not in its base. It is as confidential as the rows. */
+export interface ResultList {
+  /** The partial and overridden rows, in key-digest order. */
+  readonly rows: readonly ListedRow[];
+  /** The undecided keys that the base lacks, in ascending order of id. */
+  readonly undecidedIds: readonly UndecidedKey[];
+  /** The undecided keys whose rows are suspended in the base, in key-digest order. */
+  readonly undecidedRows: readonly UndecidedKey[];
+  /** The number of keys that overrides declared absent. */
+  readonly absentByOverride: number;
+  /**
+   * Whether the epoch began with a base that had rows. The conflict table does not name those by their ids, so a
+   * Byzantine bank can add the id of a decided key to `undecidedIds`.
+   */
+  readonly inheritsRows: boolean;
+  /** The secret from which the salt of each leaf of the list is derived, 32 bytes. */
+  readonly secret: Uint8Array;
+  /** The SipHash key of key ids, 16 bytes. */
+  readonly idKey: Uint8Array;
+  /** The hash of the totals and opened statistics, 32 bytes. Its salt cannot be derived from `secret`. */
+  readonly statisticsRoot: Uint8Array;
+}
+
+/** The table that an epoch decided. Its rows are the unsuspended rows of the base and the rows of the list. */
+export interface Result {
+  /** @internal The base that the epoch made. */
+  readonly base: Base;
+  /** @internal The partial and overridden rows, and the undecided keys. */
+  readonly list: ResultList;
+}
+
+/** A key whose row differs between two results. A side is null if that result has no row for the key. */
+export interface RowChange {
+  readonly before: OutcomeRow | null;
+  readonly after: OutcomeRow | null;
+}
+
+/** Returns the number of rows, including the partial ones. */
+export const countRows = ({ base, list }: Result): number =>
+  base.summary.rows - base.suspended.length + list.rows.length;
+
+/** Yields all rows without keeping any: those of the base in the order of their numbers, then those of the list. */
+export function* resultRows({ base, list }: Result): Generator<OutcomeRow> {
+  for (const row of base.rows()) if (!row.isSuspended) yield decodeRow(base, row);
+  yield* list.rows;
+}
+
+/** Returns all rows in key-digest order. It makes an object for each, so use {@link resultRows} for large tables. */
+export const sortedRows = (result: Result): OutcomeRow[] =>
+  [...resultRows(result)].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+
+/** Returns the row of a key, or null if it has none, given the plain digest of that key under either profile. */
+export function findRow(result: Result, plainKeyDigest: Uint8Array): ListedRow | null {
+  const row = result.base.find(plainKeyDigest);
+  if (row && !row.isSuspended) return decodeRow(result.base, row);
+  return listedRows(result).get(toHex(plainKeyDigest)) ?? null;
+}
+
+/**
+ * Yields the keys whose row differs between two results under one schema, in no particular order. Applying them to
+ * the rows of `earlier` gives those of `later`. If both bases descend from one table, the time is proportional to
+ * the changes and the lists.
+ * @param earlier null for the empty table
+ */
+export function* resultChanges(earlier: Result | null, later: Result): Generator<RowChange> {
+  if (!earlier) {
+    for (const after of resultRows(later)) yield { before: null, after };
+    return;
+  }
+  const listed = new Map([...listedRows(earlier), ...listedRows(later)]);
+  const { schema } = later.base.format;
+  for (const { values } of listed.values()) {
+    const key = plainKeyDigestOf(schema, values);
+    const change = { before: findRow(earlier, key), after: findRow(later, key) };
+    if (isChange(change)) yield change;
+  }
+  const visible = (row: BaseRow | null) => (row && !row.isSuspended ? decodeRow(later.base, row) : null);
+  for (const difference of later.base.differencesFrom(earlier.base)) {
+    const change = { before: visible(difference.before), after: visible(difference.after) };
+    if (!isChange(change)) continue;
+    const { values } = (change.after ?? change.before)!;
+    if (listed.size === 0 || !listed.has(toHex(plainKeyDigestOf(schema, values)))) yield change;
+  }
+}
+
+function isChange({ before, after }: RowChange): boolean {
+  return before && after ? before.values.some((value, f) => value !== after.values[f]) : before !== after;
+}
+
+function decodeRow({ format }: Base, { keyDigest, oprfElement, bytes }: BaseRow): OutcomeRow {
+  return { keyDigest, values: decodeRecord(format.schema, bytes), ...(oprfElement && { oprfElement }) };
+}
+
+/** The key fields of a row are always decided, and only they are read. */
+const plainKeyDigestOf = (schema: Schema, values: OutcomeRow['values']): Uint8Array =>
+  keyDigest(schema, values as readonly Value[]);
+
+const indexes = new WeakMap<ResultList, ReadonlyMap<string, ListedRow>>();
+
+/** Returns the rows of the list by plain key digest, in hex. */
+function listedRows({ base, list }: Result): ReadonlyMap<string, ListedRow> {
+  const { schema } = base.format;
+  const index =
+    indexes.get(list) ?? new Map(list.rows.map((row) => [toHex(plainKeyDigestOf(schema, row.values)), row]));
+  indexes.set(list, index);
+  return index;
+}
+
+/** No conflict table has more rows. Decoding also checks each count against the remaining bytes. */
+const MAX_LISTED = 2 ** 28;
+
+/**
+ * Returns the codec with which a list is stored. It does not check the order of the items, so compare `resultRoot`
+ * with the seal after decoding. Decoding can also throw `ValueError`.
+ */
+export function resultListCodec(schema: Schema): Codec<ResultList> {
+  const row = mapped(
+    struct({
+      values: partialRecordCodec(schema),
+      oprfElement: nullable(fixed(OPRF_ELEMENT_LENGTH)),
+      override: nullable(varint),
+    }),
+    ({ values, oprfElement, override }: ListedRow) => ({
+      values,
+      oprfElement: oprfElement ?? null,
+      override: override ?? null,
+    }),
+    ({ values, oprfElement, override }): ListedRow => ({
+      keyDigest: keyDigestOrOprfOutput(plainKeyDigestOf(schema, values), oprfElement ?? undefined),
+      values,
+      ...(oprfElement && { oprfElement }),
+      ...(override !== null && { override }),
+    }),
+  );
+  const undecided = (nameLength: number) =>
+    list(struct<UndecidedKey>({ name: fixed(nameLength), unvouched: bool }), MAX_LISTED);
+  return struct<ResultList>({
+    rows: list(row, MAX_LISTED),
+    undecidedIds: undecided(8),
+    undecidedRows: undecided(32),
+    absentByOverride: varint,
+    inheritsRows: bool,
+    secret: fixed(32),
+    idKey: fixed(16),
+    statisticsRoot: fixed(32),
+  });
+}

@@ -1,0 +1,136 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { refusalOf } from '../../../../src/crypto/encoding/error.js';
+import { MerkleTree } from '../../../../src/crypto/merkle/merkle.js';
+import { AT, digestAt, entryOfLeaf } from '../../../../src/data/base/leaf.js';
+import { type Outcome, reconcileOutcome } from '../../../../src/data/outcome/outcome.js';
+import { findRow } from '../../../../src/data/outcome/result.js';
+import { ResultTree } from '../../../../src/data/outcome/result-tree.js';
+import { checkReceipt } from '../../../../src/protocol/seal/receipts/check-receipt.js';
+import { encodeCose, signRoot } from '../../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
+import type { ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
+import type { Seal } from '../../../../src/protocol/seal/seal.js';
+import {
+  anyHistory,
+  digestOf,
+  KEYS,
+  type KeyState,
+  outcomesOf,
+  requestFor,
+  schema,
+} from '../../../data/outcome/history-fixture.js';
+import { consortium } from '../../fixtures/network.js';
+
+const { manifest, suite, secrets } = await consortium(4, 1, { schema });
+const BANKS = [0, 1, 2, 3];
+const EPOCH = 1;
+const verdictOn = (receipt: object): string =>
+  refusalOf(() => checkReceipt(manifest, receipt, suite))?.code ?? 'accepted';
+
+function sealed(outcome: Outcome) {
+  const header = { epoch: EPOCH, schedule: BANKS, inputs: BANKS };
+  const seal = { root: outcome.root, header } as unknown as Seal;
+  const signatures = [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
+  return { issuer, signatures, receiptOf: (key: number) => issuer.receipt([`${key}`], { absence: true }) };
+}
+
+/**
+ * Presents a leaf of the base as a Byzantine bank could, which knows all salts: as the row of `old`, an earlier receipt.
+ */
+function withLeafOf(outcome: Outcome, number: number, old: ReceiptDocument): ReceiptDocument {
+  const { base } = outcome;
+  const { baseOffset, size, listRoot } = new ResultTree(outcome);
+  const [leaf] = base.encodedLeaves(number, 1);
+  const proof: Uint8Array[] = [];
+  for (let height = 0; 2 ** height < base.summary.leaves; height++) {
+    const sibling = base.subtreeHashes(height, (number >> height) ^ 1, 1);
+    if (sibling.length > 0) proof.push(sibling);
+  }
+  const inclusion = { size, index: baseOffset + number, proof: [...proof, listRoot] };
+  const receipts = sealed(outcome).signatures.map((each) =>
+    toHex(encodeCose({ manifest, epoch: EPOCH, root: outcome.root }, { ...each, ...inclusion })),
+  );
+  return {
+    ...old,
+    resultRoot: toHex(outcome.root),
+    salt: toHex(digestAt(leaf!, AT.rowSalt)),
+    leaves: [{ entry: toHex(entryOfLeaf(base.format, number, leaf!)), receipts }],
+  };
+}
+
+const agreed: KeyState = { held: [0, 0, 0, 0] };
+const lacking: KeyState = { held: [null, null, null, null] };
+
+describe('receipts of a result on a base', () => {
+  it('verify and say what those of the result on the empty base say, over random histories', () => {
+    const states = new Set<string>();
+    for (const history of fc.sample(anyHistory, { numRuns: 15, seed: 2 })) {
+      const outcome = outcomesOf(history).at(-1)!;
+      const incremental = sealed(outcome);
+      const full = sealed(reconcileOutcome(requestFor(history.at(-1)!)));
+      for (const key of KEYS) {
+        const { claim } = checkReceipt(manifest, incremental.receiptOf(key), suite);
+        expect(claim).toEqual(full.receiptOf(key).claim);
+        expect(claim.state === 'present').toBe(findRow(outcome, digestOf(key)) !== null);
+        states.add(claim.state);
+      }
+    }
+    expect(states.size).toBe(3);
+  });
+
+  it.each<[string, KeyState, string]>([
+    ['stays', agreed, 'accepted'],
+    ['has changed', { held: [1, 1, 1, 1] }, 'RECEIPT_NOT_PROVEN'],
+    ['was removed', lacking, 'RECEIPT_NOT_PROVEN'],
+    ['is undecided', { held: [0, 0, 1, 1], treatment: 'closed' }, 'RECEIPT_NOT_PROVEN'],
+    ['is partial', { held: [0, 0, 1, 1] }, 'RECEIPT_NOT_PROVEN'],
+    ['is overridden', { held: [0, 0, 1, 1], treatment: 'override' }, 'RECEIPT_NOT_PROVEN'],
+  ])('prove the old row of a key only if it is still the result: it %s', (_, state, verdict) => {
+    const [first, second] = outcomesOf([
+      [agreed, agreed],
+      [state, agreed],
+    ]);
+    const { number } = first!.base.find(digestOf(0))!;
+    expect(verdictOn(withLeafOf(second!, number, sealed(first!).receiptOf(0)))).toBe(verdict);
+  });
+
+  it('do not call an inherited row undecided because a bank made up its id', () => {
+    const closed: KeyState = { held: [0, 0, null, null], treatment: 'closed' };
+    const [first] = outcomesOf([[agreed, lacking]]);
+    const honest = requestFor([agreed, closed], first!.base);
+    const planted = requestFor([closed, lacking]);
+    const madeUp = planted.table.rows;
+    const outcome = reconcileOutcome({
+      ...honest,
+      closed: new Map([...honest.closed, ...planted.closed]),
+      table: { ...honest.table, rows: [...honest.table.rows, ...madeUp] },
+    });
+    const { issuer, receiptOf, signatures } = sealed(outcome);
+    expect(outcome.list.undecidedIds).toHaveLength(2);
+    expect(KEYS.slice(0, 2).map((key) => checkReceipt(manifest, receiptOf(key), suite).claim.state)).toEqual([
+      'present',
+      'undecided',
+    ]);
+    expect(refusalOf(() => issuer.receipt(['1']))?.code).toBe('RECEIPT_KEY_ABSENT');
+
+    const tree = new ResultTree(outcome);
+    const index = 1 + outcome.list.undecidedIds.findIndex(({ name }) => name === madeUp[0]!.id);
+    const proof = [...new MerkleTree(tree.listHashes).proof(index), ...tree.pathAboveList];
+    const receipts = signatures.map((each) =>
+      toHex(
+        encodeCose(
+          { manifest, epoch: EPOCH, root: outcome.root },
+          { ...each, size: tree.size, index, proof },
+        ),
+      ),
+    );
+    const { gap, leaves, ...rest } = receiptOf(1);
+    const shown = [leaves[0]!, { entry: toHex(tree.entry(index)), receipts }];
+    const forged = { ...rest, key: ['0'], salt: toHex(tree.salt(index)), leaves: shown };
+    expect(verdictOn(forged)).toBe('RECEIPT_NOT_PROVEN');
+    expect(verdictOn({ ...forged, gap, leaves: [...shown, leaves[2]] })).toBe('RECEIPT_NOT_PROVEN');
+  });
+});
