@@ -22,12 +22,14 @@ import { type RunRecords, RunSelector } from './runs.js';
 import type { Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
+import { BASE_FETCH_TIMER, BaseFetcher } from './sync/base-fetcher.js';
+import { BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
 import { type BankError, EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import { type Effects, type Input, Outbox } from './wire/effects.js';
 import { MessageSender } from './wire/message-sender.js';
-import { epochOf, isEpochMessage, type Message } from './wire/messages.js';
+import { type EpochMessage, epochOf, isEpochMessage, type Message } from './wire/messages.js';
 import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import { addressOf, routeOf } from './wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
@@ -74,7 +76,12 @@ export interface BankCoreOptions {
 }
 
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
-const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATE_LIMIT_TIMER]);
+const BANK_TIMERS: ReadonlySet<string> = new Set([
+  ...EPOCH_SYNC_TIMERS,
+  RATE_LIMIT_TIMER,
+  BASE_FETCH_TIMER,
+  BASE_SERVE_TIMER,
+]);
 
 type StartInput = Extract<Input, { type: 'start' }>;
 
@@ -151,6 +158,8 @@ export class Bank {
   /** The latest run whose records the host has withdrawn. */
   #withdrawn = { epoch: -1, run: 0 };
   readonly #bases: BaseStore;
+  readonly #baseFetcher: BaseFetcher;
+  readonly #baseServer: BaseServer;
   /** The latest `start` with a whole dataset, while the base of its epoch is being fetched. */
   #waitingStart: StartInput | null = null;
   #chain: ChainState;
@@ -187,6 +196,8 @@ export class Bank {
     this.#accusations = new EvidencePool(common);
     this.#chain = options.chain ?? genesisChain(manifest);
     this.#bases = options.bases ?? memoryBases(manifest);
+    this.#baseFetcher = new BaseFetcher(common, this.#bases);
+    this.#baseServer = new BaseServer(common, this.#bases);
     this.#wal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
     this.#log = (options.log ?? []).map((entry) => decode(codec, entry));
@@ -294,7 +305,7 @@ export class Bank {
         }
         break;
       case 'prune-bases':
-        this.#bases.pruneBefore(input.before);
+        this.#pruneBases(input.before);
         break;
       case 'withdraw':
         this.#withdrawn = input;
@@ -329,6 +340,8 @@ export class Bank {
         break;
     }
     this.#drain();
+    const needed = this.#epoch?.awaitedBase ?? this.next.base;
+    this.#baseFetcher.want(needed && !this.#bases.get(needed.root) ? needed : null);
     if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
     const effects = this.#outbox.take();
     const prefix = `${this.#chain.epoch}/`;
@@ -366,6 +379,9 @@ export class Bank {
         this.#guard(this.index, () => this.#epoch?.moveTo(records));
         return;
       }
+      // The default store keeps the last two results. A bank that is still in the last epoch may need both.
+      const older = this.#previous?.seal?.base;
+      if (older && !this.options.bases) this.#pruneBases(older.root);
       this.#previous = this.#epoch;
       this.#chain = next;
       this.#resetEpochState();
@@ -402,6 +418,7 @@ export class Bank {
         outbox: this.#outbox,
         wal: this.#wal,
         rateLimiter: this.#rateLimiter,
+        holdsBase: ({ root }) => this.#bases.get(root) !== null,
         bufferSpaceFor: (bank) => this.#early.bufferSpaceFor(bank),
         observe: (bank, statement, signature, verified) =>
           this.#observe(bank, statement, signature, verified),
@@ -420,6 +437,10 @@ export class Bank {
     if (this.#wal.isMuted(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
     this.#epochSync.onEpochStarted();
+  }
+
+  #pruneBases(before: Uint8Array): void {
+    if (this.#baseServer.permitsPruning() && !this.#baseFetcher.isFetching) this.#bases.pruneBefore(before);
   }
 
   /** Refuses claims against another base. Every key without a claim would be a vote that the bank did not cast. */
@@ -479,6 +500,8 @@ export class Bank {
   #onTimer(id: string): void {
     const prefix = `${this.#chain.epoch}/`;
     if (id === RATE_LIMIT_TIMER) this.#rateLimiter.onTimer();
+    else if (id === BASE_FETCH_TIMER) this.#baseFetcher.onTimer();
+    else if (id === BASE_SERVE_TIMER) this.#baseServer.onTimer();
     else if (EPOCH_SYNC_TIMERS.has(id)) this.#epochSync.onTimer(id);
     else if (id.startsWith(prefix))
       this.#guard(this.options.index, () => this.#epoch?.onTimer(id.slice(prefix.length)));
@@ -495,6 +518,12 @@ export class Bank {
         this.#epoch = null;
         this.#previous = null;
         this.#epochSync.enterAmnesia();
+      }
+      const start = this.#waitingStart;
+      if (start && this.base) {
+        this.#waitingStart = null;
+        this.#guard(this.index, () => this.#start(start));
+        continue;
       }
       const own = this.#sender.nextLoopback();
       if (own) {
@@ -543,11 +572,7 @@ export class Bank {
 
   #handle(from: number, message: Message): void {
     if (!isEpochMessage(message)) {
-      if (from === this.options.index) return;
-      if (message.type === 'evidence') this.#accusations.onEvidence(from, message.evidence);
-      else if (message.type === 'history-request') this.#epochSync.onHistoryRequest(from, message);
-      else if (message.type === 'pruned') this.#epochSync.onPruned(from, message);
-      else this.#epochSync.onHistory(from, message);
+      if (from !== this.options.index) this.#handleOutsideEpochs(from, message);
       return;
     }
     const epoch = epochOf(message);
@@ -555,6 +580,33 @@ export class Bank {
     if (epoch !== this.#chain.epoch) return;
     const refusal = this.#epoch?.handle(from, message);
     if (refusal) this.#outbox.output({ type: 'refused', from, code: refusal });
+  }
+
+  #handleOutsideEpochs(from: number, message: Exclude<Message, EpochMessage>): void {
+    const refuse = (code: string): void => this.#outbox.output({ type: 'refused', from, code });
+    switch (message.type) {
+      case 'evidence':
+        this.#accusations.onEvidence(from, message.evidence);
+        break;
+      case 'history-request':
+        this.#epochSync.onHistoryRequest(from, message);
+        break;
+      case 'history-response':
+        this.#epochSync.onHistory(from, message);
+        break;
+      case 'pruned':
+        this.#epochSync.onPruned(from, message);
+        break;
+      case 'base-request':
+        if (!this.#baseServer.onRequest(from, message)) refuse('base-request-invalid');
+        break;
+      case 'base-part': {
+        const verdict = this.#baseFetcher.onPart(from, message);
+        if (verdict === 'invalid') refuse('base-part-invalid');
+        if (verdict === 'complete') this.#epoch?.onBaseFetched();
+        break;
+      }
+    }
   }
 
   /** Reacts to a message of a later epoch than this bank's. */

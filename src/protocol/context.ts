@@ -1,4 +1,5 @@
 import type { BankSecrets } from '../crypto/keys/keys.js';
+import type { BaseSummary } from '../data/base/base.js';
 import type { ConflictTable } from '../data/conflict/conflict.js';
 import type { ChainState } from './config/chain.js';
 import type { Manifest } from './config/manifest.js';
@@ -57,6 +58,8 @@ export interface EpochContext extends BankContext {
   readonly observe: (bank: number, statement: Statement, signature: Uint8Array, verified: boolean) => void;
   /** Records a verified certificate, so that a conflicting vote by one of its signers becomes evidence. */
   readonly observeCertificate: (certificate: QuorumCertificate) => void;
+  /** Returns whether this bank's store has a base. */
+  readonly holdsBase: (base: BaseSummary) => boolean;
   /** Returns how many more unverified bytes from a bank may be buffered. */
   readonly bufferSpaceFor: (bank: number) => number;
   /** Records evidence that this bank found, and broadcasts it unless every bank finds it by itself. */

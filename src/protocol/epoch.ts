@@ -1,3 +1,4 @@
+import type { BaseSummary } from '../data/base/base.js';
 import type { Outcome } from '../data/outcome/outcome.js';
 import { type ChainState, leaderOf } from './config/chain.js';
 import {
@@ -141,6 +142,11 @@ export class Epoch implements ConsensusApplication {
   /** Whether the host has been asked to compute the result and has not answered yet. */
   get computing(): boolean {
     return this.#finalizer.computing;
+  }
+
+  /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
+  get awaitedBase(): BaseSummary | null {
+    return this.#finalizer.awaitedBase;
   }
 
   /** The agreed draft, once this bank has it. */
@@ -302,6 +308,11 @@ export class Epoch implements ConsensusApplication {
   /** Handles the result that the host computed. */
   onReconciled(outcome: Outcome): void {
     this.#finalizer.onReconciled(outcome);
+  }
+
+  /** Resumes after a base has arrived from other banks. */
+  onBaseFetched(): void {
+    this.#finalizer.onBaseFetched();
   }
 
   /** Returns the chain state of the next epoch; null until {@link finished}. */

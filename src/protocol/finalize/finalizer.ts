@@ -11,6 +11,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { claimsOf } from '../../data/base/claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
@@ -117,6 +118,11 @@ export class Finalizer {
   /** True while the host has been asked for the result and has not returned it. */
   get computing(): boolean {
     return this.#reconciling && this.#outcome === null;
+  }
+
+  /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
+  get awaitedBase(): BaseSummary | null {
+    return this.#seal || this.#reconciling ? null : this.#sealBuilder.awaitedBase;
   }
 
   /** The decided draft, once it has arrived. */
@@ -242,13 +248,18 @@ export class Finalizer {
     this.#advance();
   }
 
+  /** Resumes after a base has arrived from other banks. */
+  onBaseFetched(): void {
+    this.#advance();
+  }
+
   /** Handles the result that the host has computed. */
   onReconciled(outcome: Outcome): void {
     if (!this.#reconciling || this.#outcome) return;
     this.#outcome = outcome;
     const { root, totals } = outcome;
     if (!this.#seal)
-      this.#sealBuilder.vote({ root, base: { root, leaves: 1, rows: 0 }, totals, unopened: this.#unopened });
+      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#unopened });
     this.#advance();
   }
 

@@ -1,5 +1,6 @@
 import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import { type Evidence, evidenceForSeal } from '../evidence/format.js';
@@ -31,7 +32,8 @@ interface Tally {
  *
  * An executor that the draft excludes may lack the data. It then signs a result that f + 1 executors have
  * signed, since one of them is honest. Otherwise a leader that excludes f honest banks and then withholds f
- * votes would leave fewer than 2f + 1.
+ * votes would leave fewer than 2f + 1. It first fetches and stores the result's base, so that f + 1 honest banks
+ * hold the base of every seal.
  */
 export class SealBuilder {
   /** The first vote of each bank. Which banks are executors is known only once the draft is. */
@@ -40,6 +42,8 @@ export class SealBuilder {
   #decided: (AgreedDraft & { readonly decision: QuorumCertificate }) | null = null;
   #executors: readonly number[] = [];
   #ownVote: MessageOf<'result'> | null = null;
+  /** The result that f + 1 executors have signed, if this bank could not compute it. */
+  #vouched: ResultClaim | null = null;
   #attempt = 0;
 
   constructor(
@@ -62,11 +66,17 @@ export class SealBuilder {
     if (this.#decided) this.#sign({ value: this.#decided.decision.value, ...result });
   }
 
-  /** Signs a result that f + 1 executors have signed, without having computed it. */
+  /** Signs a result that f + 1 executors have signed, without having computed it, once its base is stored. */
   endorse(): void {
     if (this.#ownVote || !this.#executors.includes(this.context.self)) return;
     for (const { claim, votes } of this.#tallies.values())
-      if (votes.aggregate(this.context.manifest.faults + 1)) this.#sign(claim);
+      if (!this.#vouched && votes.aggregate(this.context.manifest.faults + 1)) this.#vouched = claim;
+    if (this.#vouched && this.context.holdsBase(this.#vouched.base)) this.#sign(this.#vouched);
+  }
+
+  /** The base that this bank must hold before {@link SealBuilder.endorse} signs, or null. */
+  get awaitedBase(): BaseSummary | null {
+    return this.#ownVote ? null : (this.#vouched?.base ?? null);
   }
 
   /** Turns to the next collector. */

@@ -60,8 +60,8 @@ export type Input =
       readonly claims?: Claims | null;
     }
   /**
-   * Deletes the bases that were stored before the one with the root `before`. While another bank is fetching a
-   * base from this one, nothing is deleted, so send it again after each epoch.
+   * Deletes the bases that were stored before the one with the root `before`. Send it once after each epoch.
+   * Nothing is deleted while this bank is fetching a base, nor, for up to 256 epochs, while it is serving one.
    */
   | { readonly type: 'prune-bases'; readonly before: Uint8Array }
   /**
@@ -200,6 +200,8 @@ export type Output =
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
   /** A base that this bank lacked has arrived from other banks and is stored. {@link Bank.base} may have changed. */
   | { readonly type: 'base-fetched'; readonly base: BaseSummary }
+  /** Leaves of the base with this root, which hold rows of a result, were sent to a bank that lacks them. */
+  | { readonly type: 'base-served'; readonly to: number; readonly root: Uint8Array; readonly leaves: number }
   /** A bank was proven faulty. The evidence has been sent to the other banks. */
   | { readonly type: 'evidence'; readonly evidence: Evidence }
   /**

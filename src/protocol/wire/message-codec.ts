@@ -34,6 +34,7 @@ import {
 } from '../proposal/draft.js';
 import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
 import { slotCodec } from '../signing/slot.js';
+import { basePartCodec, baseRequestCodec } from './base-messages.js';
 import type {
   AcknowledgementMessage,
   CertificateMessage,
@@ -114,6 +115,8 @@ const TYPES = [
   'compact-seal',
   'proof',
   'pruned',
+  'base-request',
+  'base-part',
 ] as const satisfies readonly MessageType[];
 
 /** Returns the type of an encoded message from its first byte, or `unknown` if that byte is not a type. */
@@ -311,5 +314,7 @@ export function messageCodec(banks: number): Codec<Message> {
       first: varint,
       checkpoints: checkpointsCodec,
     }),
+    'base-request': baseRequestCodec,
+    'base-part': basePartCodec,
   });
 }

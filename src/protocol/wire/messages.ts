@@ -18,6 +18,7 @@ import type { SignedCommitment } from '../proposal/commitment.js';
 import type { DraftHeader, DraftProposal, ProposalContents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../signing/slot.js';
+import type { BasePartMessage, BaseRequestMessage } from './base-messages.js';
 import type { ProofMessage } from './proofs.js';
 
 /**
@@ -517,6 +518,10 @@ export type MessageTypes = {
   'compact-seal': CompactSealMessage;
   /** Every input to every input, once for each draft, if proofs are required. */
   proof: ProofMessage;
+  /** A bank that lacks a base, to one other bank at a time. */
+  'base-request': BaseRequestMessage;
+  /** The answer to a `base-request`. */
+  'base-part': BasePartMessage;
 };
 
 /** The label of a message type. */
@@ -526,18 +531,22 @@ export type Message = { [T in MessageType]: { readonly type: T } & MessageTypes[
 /** A message of one type. */
 export type MessageOf<T extends MessageType> = Extract<Message, { readonly type: T }>;
 
-/** A message that belongs to one epoch: any but evidence and the messages of history sync. */
-export type EpochMessage = Exclude<
-  Message,
-  { type: 'evidence' | 'history-request' | 'history-response' | 'pruned' }
->;
+/** The types of the messages that belong to no epoch. */
+const BANK_MESSAGE_TYPES = [
+  'evidence',
+  'history-request',
+  'history-response',
+  'pruned',
+  'base-request',
+  'base-part',
+] as const;
+
+/** A message that belongs to one epoch: any but evidence and the messages that fetch seals or a base. */
+export type EpochMessage = Exclude<Message, { type: (typeof BANK_MESSAGE_TYPES)[number] }>;
 
 /** Whether a message belongs to an epoch. */
 export function isEpochMessage(message: Message): message is EpochMessage {
-  const { type } = message;
-  return (
-    type !== 'evidence' && type !== 'history-request' && type !== 'history-response' && type !== 'pruned'
-  );
+  return !(BANK_MESSAGE_TYPES as readonly MessageType[]).includes(message.type);
 }
 
 /** Returns the epoch that a message belongs to. */

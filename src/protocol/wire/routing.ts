@@ -104,6 +104,8 @@ export const ROUTES: Readonly<Record<MessageType, Row>> = {
   'history-request':       [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   'history-response':      [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   pruned:                  [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'base-request':          [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'base-part':             [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
 };
 
 /** The type of a message and the epoch and view that it belongs to. */

@@ -55,6 +55,8 @@ export type ProtocolMessageType =
   | 'history-request'
   | 'history-response'
   | 'pruned'
+  | 'base-request'
+  | 'base-part'
   | 'compact-seal'
   | 'proof';
 

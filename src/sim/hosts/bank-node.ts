@@ -23,7 +23,7 @@ import { SimulatedStore } from './simulated-store.js';
 /** The options of a {@link BankNode}. */
 export interface BankNodeOptions {
   /** Creates the bank's core. After a crash it is given the stored state. */
-  readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain'>) => Bank;
+  readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain' | 'bases'>) => Bank;
   /** The planned crashes of an honest bank. */
   readonly crashes: readonly CrashPoint[];
   /** Returns whether crashes are currently enabled. By default they always are. */
@@ -88,7 +88,7 @@ export class BankNode extends Host {
     const { create, tools, adversary, manifest, chain, dataset } = options;
     this.#dataset = dataset;
     this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs);
-    this.#bank = create();
+    this.#bank = create({ bases: this.#store.bases });
     this.#started = chain.epoch - 1;
     this.#byzantineCore = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
     this.#read = tools ? createMessageReader(manifest.size) : () => null;
@@ -146,8 +146,8 @@ export class BankNode extends Host {
 
   /** Catches up with the other banks, and starts the interrupted epoch again with its latest run. */
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
-    const { chain } = this.#store;
-    this.#bank = this.options.create({ log, chain });
+    const { chain, bases } = this.#store;
+    this.#bank = this.options.create({ log, chain, bases });
     this.#started = chain.epoch - 1;
     return this.catchUp();
   }
@@ -196,6 +196,8 @@ export class BankNode extends Host {
     switch (output.type) {
       case 'reconcile':
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
+      case 'sealed':
+        return this.#store.pruningAfter(output.epoch);
       case 'records-request':
         return [{ ...output, type: 'stored-records', dataset: this.#store.loadRun(output.run) }];
       case 'history-request':

@@ -148,7 +148,7 @@ export class SimulatedConsortium {
     const reporting = withDealingReports(suite, this.checker);
     const counted = this.#work.map((work) => countingSuite(reporting, work));
     const incarnations = this.#random.fork('lives');
-    const create = (index: number, restart?: Pick<BankCoreOptions, 'log' | 'chain'>): Bank =>
+    const create = (index: number, restart?: Pick<BankCoreOptions, 'log' | 'chain' | 'bases'>): Bank =>
       new Bank({
         manifest,
         index,

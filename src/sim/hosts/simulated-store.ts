@@ -1,4 +1,6 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import type { BaseStore } from '../../data/base/base.js';
+import { memoryBases } from '../../data/base/base-store.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -10,7 +12,7 @@ import type { DurableLog } from './durable-log.js';
 import type { CrashPoint } from './host.js';
 
 /**
- * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, and the sealed epochs for banks
+ * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, the bases, and the sealed epochs for banks
  * that catch up. Like a real node, it compacts the log when an epoch ends, so a bank that still needed a dropped entry would fail
  * here too.
  */
@@ -18,6 +20,9 @@ export class SimulatedStore {
   readonly #sealed = new Map<number, Uint8Array>();
   /** The records of the current epoch's runs, by run. */
   readonly #runs = new Map<number, Dataset>();
+  /** The root of the base that each sealed epoch left. */
+  readonly #baseRoots = new Map<number, Uint8Array>();
+  #bases: BaseStore;
   #chain: ChainState;
   #checkpoints: readonly ChainState[] = [];
   /** The first epoch whose seal is served. Earlier ones were pruned or skipped. */
@@ -31,6 +36,18 @@ export class SimulatedStore {
     private readonly keepEpochs = Infinity,
   ) {
     this.#chain = initialChain;
+    this.#bases = memoryBases(manifest);
+  }
+
+  /** The store of bases. It survives a crash, and is lost with the disk. */
+  get bases(): BaseStore {
+    return this.#bases;
+  }
+
+  /** Returns the input, if any, that deletes the bases of the epochs that are no longer kept once `epoch` is sealed. */
+  pruningAfter(epoch: number): Input[] {
+    const before = this.#baseRoots.get(epoch + 1 - this.keepEpochs);
+    return before ? [{ type: 'prune-bases', before }] : [];
   }
 
   /** The stored chain state, from which the bank restarts. */
@@ -43,6 +60,8 @@ export class SimulatedStore {
     for (const event of output)
       if (event.type === 'sealed' && !this.#sealed.has(event.epoch))
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
+    for (const event of output)
+      if (event.type === 'sealed') this.#baseRoots.set(event.epoch, event.seal.base.root);
     for (const event of output) if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
     if (chain.epoch > this.#chain.epoch) this.#advance(chain, persist);
     else this.log.append(persist);
@@ -82,6 +101,8 @@ export class SimulatedStore {
     this.log.replace(disk === 'lost' ? recoveryLog(this.manifest.size) : []);
     this.#sealed.clear();
     this.#runs.clear();
+    this.#baseRoots.clear();
+    this.#bases = memoryBases(this.manifest);
     this.#firstAvailable = 0;
     this.#checkpoints = [];
     this.#chain = this.initialChain;

@@ -112,6 +112,8 @@ const EXPECTED: readonly MessageType[] = [
   'compact-seal',
   'proof',
   'pruned',
+  'base-request',
+  'base-part',
 ];
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -186,7 +188,15 @@ function history(fixture: Fixture, net: Net): Packet[] {
     net.output(bank, 'sealed').map((sealed) => encodeSealedEpoch(fixture.manifest, sealed)),
   );
   const asked = { epoch: 0, incarnation: INCARNATION };
+  const { base } = net.output(0, 'sealed')[0]!.outcome!;
+  const top = { root: base.summary.root, height: 4 };
   return [
+    { from: 0, to: 1, message: { type: 'base-request', ...top, subtrees: [0] } },
+    {
+      from: 1,
+      to: 0,
+      message: { type: 'base-part', ...top, first: 0, children: [base.encodedLeaves(0, 16)] },
+    },
     { from: 0, to: 1, message: { type: 'history-request', ...asked } },
     { from: 1, to: 0, message: { type: 'history-response', ...asked, epochs } },
     {

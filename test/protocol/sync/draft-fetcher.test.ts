@@ -48,6 +48,7 @@ function subject(held: Uint8Array[] = []) {
     outbox,
     wal: new WriteAheadLog({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),
     rateLimiter: new ResponseRateLimiter(outbox, manifest.parameters.delta),
+    holdsBase: () => true,
     bufferSpaceFor: () => MAX_EARLY_BYTES,
     observe: () => {},
     observeCertificate: () => {},

@@ -49,6 +49,8 @@ const TYPES: readonly MessageType[] = [
   'compact-seal',
   'proof',
   'pruned',
+  'base-request',
+  'base-part',
 ];
 
 beforeAll(async () => {
@@ -126,6 +128,9 @@ beforeAll(async () => {
   });
   samples.push({ type: 'history-response', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
   samples.push({ type: 'pruned', ...recall, first: 9, checkpoints: [genesisChain(fixture.manifest)] });
+  const subtrees = { root: new Uint8Array(32), height: 8 };
+  samples.push({ type: 'base-request', ...subtrees, subtrees: [0, 300] });
+  samples.push({ type: 'base-part', ...subtrees, first: 0, children: [[new Uint8Array(32)], []] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });
 });
 

@@ -15,6 +15,8 @@ import { Finalizer } from '../../../src/protocol/finalize/finalizer.js';
 import { RecordExchange } from '../../../src/protocol/finalize/record-exchange.js';
 import { SealBuilder } from '../../../src/protocol/finalize/seal-builder.js';
 import { ProofExchange } from '../../../src/protocol/statistics/proof-exchange.js';
+import { BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
+import { BaseServer } from '../../../src/protocol/sync/base-server.js';
 import { DraftFetcher } from '../../../src/protocol/sync/draft-fetcher.js';
 import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
@@ -282,6 +284,14 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
     'history-request': { message: historyRequest, consumer: [EpochSync, 'onHistoryRequest'] },
     'history-response': { message: { ...historyRequest, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
     pruned: { message: { ...historyRequest, first: 9, checkpoints: [] }, consumer: [EpochSync, 'onPruned'] },
+    'base-request': {
+      message: { root: new Uint8Array(32), height: 4, subtrees: [0] },
+      consumer: [BaseServer, 'onRequest'],
+    },
+    'base-part': {
+      message: { root: new Uint8Array(32), height: 4, first: 0, children: [] },
+      consumer: [BaseFetcher, 'onPart'],
+    },
   };
 }
 

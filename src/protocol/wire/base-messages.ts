@@ -1,0 +1,67 @@
+/** The two messages with which a bank fetches a base, and their bounds. `sync/base-fetcher.ts` has the algorithm. */
+
+import { bytes, type Codec, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
+import { MAX_LEAF_BYTES } from '../../data/base/leaf.js';
+
+/** The height of a subtree over its children. The children of a subtree of this height are leaves. */
+export const STEP_HEIGHT = 4;
+/** The most children of a subtree. */
+export const FAN_OUT: number = 2 ** STEP_HEIGHT;
+/** The most subtrees in one request. */
+export const MAX_SUBTREES = 1024;
+/** A part may omit the rest of the requested subtrees once its children have this many bytes. */
+export const PART_BYTES: number = 1 << 20;
+
+/** Requests the children of subtrees of a base. It is unsigned, because every bank is entitled to every base. */
+export interface BaseRequestMessage {
+  /** The root of the base, 32 bytes. */
+  readonly root: Uint8Array;
+  /** The height of the subtrees, a multiple of {@link STEP_HEIGHT}. */
+  readonly height: number;
+  /** The indices of the subtrees. Subtree i begins at leaf i·2^height. */
+  readonly subtrees: readonly number[];
+}
+
+/** Answers a {@link BaseRequestMessage}. It is unsigned, because the receiver verifies it against the root. */
+export interface BasePartMessage {
+  /** The root of the request, 32 bytes. */
+  readonly root: Uint8Array;
+  /** The height of the request. */
+  readonly height: number;
+  /** The first subtree of the request. */
+  readonly first: number;
+  /**
+   * The children of the leading subtrees of the request: encoded leaves at the height {@link STEP_HEIGHT}, and hashes
+   * above it. The list is empty if the sender lacks the base.
+   */
+  readonly children: readonly (readonly Uint8Array[])[];
+}
+
+/** The strict codec of a request for subtrees. */
+export const baseRequestCodec: Codec<BaseRequestMessage> = struct<BaseRequestMessage>({
+  root: fixed(32, 'base root'),
+  height: varint,
+  subtrees: list(varint, MAX_SUBTREES, 'subtrees'),
+});
+
+/** The strict codec of a part of a base. */
+export const basePartCodec: Codec<BasePartMessage> = struct<BasePartMessage>({
+  root: fixed(32, 'base root'),
+  height: varint,
+  first: varint,
+  children: list(list(bytes(MAX_LEAF_BYTES, 'child'), FAN_OUT, 'children'), MAX_SUBTREES, 'subtrees'),
+});
+
+/** Returns the height at which a tree with this many leaves is a single subtree. */
+export function topHeight(leaves: number): number {
+  let height = STEP_HEIGHT;
+  while (2 ** height < leaves) height += STEP_HEIGHT;
+  return height;
+}
+
+/** Returns the number of subtrees of a height in a tree with this many leaves. */
+export const subtreeCount = (leaves: number, height: number): number => Math.ceil(leaves / 2 ** height);
+
+/** Returns the total length of a subtree's children, in bytes. */
+export const bytesOfChildren = (children: readonly Uint8Array[]): number =>
+  children.reduce((sum, child) => sum + child.length, 0);
