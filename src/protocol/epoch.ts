@@ -489,8 +489,9 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
     bank: self,
     epoch: chain.epoch,
     ...inRun(own.run),
+    base: own.base.summary.root,
     dataRoot: own.dataRoot(),
-    records: own.dataset.size,
+    records: own.claimCount,
     statistics: own.statisticsCommitment(manifest.statistics),
     ...context.overrideOffer,
   };

@@ -33,6 +33,7 @@ export const HASH_DOMAINS = [
   'sketch-key',
   /** The SipHash keys for key ids, version digests and checksums, each from the view's sketch key. */
   'sketch-id',
+  'sketch-row-id',
   'sketch-version',
   'sketch-check',
   /**
@@ -61,6 +62,7 @@ export const HASH_DOMAINS = [
    * for one purpose, and a third adds OPRF outputs.
    */
   'draft-salt',
+  'claims',
   /**
    * The value that consensus decides: draft digest, attestations and the dealers whose sharings are summed.
    */

@@ -4,6 +4,7 @@
  * canonical: only the restored table and its digest count.
  */
 
+import { isBaseRowId } from './base-version.js';
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
@@ -53,6 +54,7 @@ export function abridgeTable({ inputs, rows }: ConflictTable): (position: number
     out.bits(id.getUint32(0), low);
     out.bits(id.getUint32(4), 32);
     writeColumn(out, row, inputs);
+    if (isBaseRowId(row.id)) out.bits(row.baseVersion ?? 0, bitsFor(row.digests.length + 1));
     for (const digest of row.digests) out.bits(digest ? 1 : 0, 1);
     out.gamma((row.prefixes?.bits ?? 0) + 1);
   }
@@ -74,27 +76,27 @@ function writeColumn(
   inputs: number,
 ): void {
   // Versions are numbered by support, so the largest group is version 1 or absence and fits in one bit.
-  const base = largestGroup(column, versions);
-  const positions = [...column.keys()].filter((position) => column[position] !== base);
+  const usual = largestGroup(column, versions);
+  const positions = [...column.keys()].filter((position) => column[position] !== usual);
   out.gamma(versions);
-  out.bits(base, 1);
+  out.bits(usual, 1);
   out.gamma(positions.length);
   if (isListShorter(positions.length, inputs))
     for (const position of positions) out.bits(position, bitsFor(inputs));
-  else for (const version of column) out.bits(version === base ? 0 : 1, 1);
+  else for (const version of column) out.bits(version === usual ? 0 : 1, 1);
   for (const position of positions) out.bits(Math.max(0, column[position]! - 1), bitsFor(versions));
 }
 
 function readColumn(bits: BitReader, inputs: number, versions: number): number[] {
-  const base = bits.bits(1);
-  const column = new Array<number>(inputs).fill(base);
+  const usual = bits.bits(1);
+  const column = new Array<number>(inputs).fill(usual);
   const length = bits.gamma(inputs);
   const positions = isListShorter(length, inputs)
     ? Array.from({ length }, () => bits.below(inputs))
     : [...column.keys()].filter(() => bits.bits(1) === 1);
   for (const position of positions) {
     const other = bits.below(versions);
-    column[position] = other < base ? other : other + 1;
+    column[position] = other < usual ? other : other + 1;
   }
   return column;
 }
@@ -136,18 +138,20 @@ export function restoreTable(
     viewOf(id).setUint32(4, bits.bits(32));
     const versions = bits.gamma(inputs);
     const column = readColumn(bits, inputs, versions);
+    const baseVersion = isBaseRowId(id) ? bits.below(versions + 1) : 0;
     const shown = Array.from({ length: versions }, () => bits.bits(1) === 1);
-    return { id, column, shown, first: bits.gamma(8 * VERSION_DIGEST_LENGTH + 1) - 1 };
+    return { id, column, baseVersion, shown, first: bits.gamma(8 * VERSION_DIGEST_LENGTH + 1) - 1 };
   });
-  const rows = bare.map(({ id, column, shown, first }): ConflictRow => {
+  const rows = bare.map(({ id, column, baseVersion, shown, first }): ConflictRow => {
     const digests = shown.map((isShown, v) => {
       if (!isShown) return null;
       if (column[position] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');
       return held(id) ?? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
     });
-    const prefix = (isShown: boolean) => (isShown ? null : reader.bytes(Math.ceil(first / 8), 'first bits'));
+    const prefix = (isShown: boolean, v: number) => (isShown || v + 1 === baseVersion ? null : reader.bytes(Math.ceil(first / 8), 'first bits'));
     const prefixes = first === 0 ? null : { bits: first, values: shown.map(prefix) };
-    return { id, column, digests, prefixes, classification: classify(column, rule) };
+    const classification = classify(column, rule);
+    return { id, column, ...(baseVersion > 0 && { baseVersion }), digests, prefixes, classification };
   });
   reader.finish();
   return { inputs, rows };

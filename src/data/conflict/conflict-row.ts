@@ -7,13 +7,21 @@ export const VERSION_DIGEST_LENGTH = 16;
 
 /** A row of the conflict table: one key on which the inputs are not unanimous. */
 export interface ConflictRow {
-  /** The key id: a hash of the key under the view's sketch key, 8 bytes. */
+  /**
+   * The key id under the view's sketch key, 8 bytes: the permuted number of the base's row with this key, or a hash
+   * of the key if the base lacks it.
+   */
   readonly id: Uint8Array;
   /**
    * The version that each input holds, in the order of the inputs. Versions are numbered from 1, and 0 means
    * that the input lacks the key.
    */
   readonly column: readonly number[];
+  /**
+   * The number of the version that the base has, if any input holds it. Every bank has that record, so it has no
+   * digest here, and is never dealt or fetched.
+   */
+  readonly baseVersion?: number;
   /**
    * The digest of each version under the sketch key (16 bytes), at index `version − 1`. A digest is null if
    * the table withholds it, so that nobody can test a guess against it. The table withholds the digests of
@@ -36,7 +44,7 @@ export interface DigestPrefixes {
   readonly bits: number;
   /**
    * The prefix of each version, at index `version − 1`, padded with zero bits to whole bytes. It is null if
-   * the full digest is shown.
+   * the full digest is shown, and for the base's version.
    */
   readonly values: readonly (Uint8Array | null)[];
 }

@@ -5,6 +5,7 @@
  * decides which digests the table shows. The construction is our own; see docs/reference/protocol.md.
  */
 
+import { isBaseRowId, isReserved } from './base-version.js';
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -48,7 +49,10 @@ export interface TableRule extends ClassRule {
   readonly disclosure?: DisclosureLimits;
 }
 
-/** The version digest that each input holds under one key id, or null for an input that lacks the key. */
+/**
+ * The version digest that each input holds under one key id, or null for an input that lacks the key. The base's
+ * version is given as `RESERVED_DIGEST`.
+ */
 export type Holdings = readonly (Uint8Array | null)[];
 
 /**
@@ -107,7 +111,9 @@ export function buildConflictTable(
     if (isUnanimous(held)) continue;
     const { column, versions } = numberVersions(held);
     const classification = classify(column, rule);
-    const row = { id, column, digests: versions.map(() => null), prefixes: null, classification };
+    const row: MutableRow = { id, column, digests: versions.map(() => null), prefixes: null, classification };
+    const baseVersion = versions.findIndex((version) => isReserved(id, version)) + 1;
+    if (baseVersion > 0) row.baseVersion = baseVersion;
     digests.set(row, versions);
     rows.push(row);
   }
@@ -115,7 +121,7 @@ export function buildConflictTable(
   for (const [i, shown] of shownVersionsByRow(inputs, rows, rule).entries()) {
     const row = rows[i]!;
     const versions = digests.get(row)!;
-    row.digests = versions.map((version, v) => (shown[v] ? version : null));
+    row.digests = versions.map((version, v) => (shown[v] && v + 1 !== row.baseVersion ? version : null));
     row.prefixes = minimalPrefixes(row, versions, shown, rule);
   }
   return { inputs, rows };
@@ -126,7 +132,8 @@ const digest = fixed(VERSION_DIGEST_LENGTH, 'version digest');
 
 /**
  * Returns the strict codec for a table with `inputs` columns. All rows come first, then their digests. A row
- * consists of its id, the number of versions, the version of the largest group, and the inputs that differ
+ * consists of its id, the number of versions, the base's version if the id names a row of the base (0 if no input
+ * holds it), the version of the largest group, and the inputs that differ
  * from that group. Most rows have one to three such exceptions, so a row with its digest takes about 30 bytes
  * for any number of banks. The columns of the whole table determine which digests and prefixes are present.
  *
@@ -137,10 +144,11 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
   const writeRow = (writer: Writer, row: ConflictRow): void => {
     id.write(writer, row.id);
     varint.write(writer, row.digests.length);
-    const base = largestGroup(row.column, row.digests.length);
-    varint.write(writer, base);
+    if (isBaseRowId(row.id)) varint.write(writer, row.baseVersion ?? 0);
+    const usual = largestGroup(row.column, row.digests.length);
+    varint.write(writer, usual);
     const exceptions = row.column.flatMap((version, input) =>
-      version === base ? [] : [[input, version] as const],
+      version === usual ? [] : [[input, version] as const],
     );
     varint.write(writer, exceptions.length);
     for (const [input, version] of exceptions) {
@@ -156,21 +164,24 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     const rowId = id.read(reader);
     const versions = varint.read(reader);
     if (versions < 1 || versions > inputs) refuse();
-    const base = varint.read(reader);
-    if (base > versions) refuse();
-    const column = new Array<number>(inputs).fill(base);
+    const baseVersion = isBaseRowId(rowId) ? varint.read(reader) : 0;
+    if (baseVersion > versions) refuse();
+    const usual = varint.read(reader);
+    if (usual > versions) refuse();
+    const column = new Array<number>(inputs).fill(usual);
     const exceptions = varint.read(reader);
     if (exceptions < 1 || exceptions > inputs) refuse();
     for (let i = 0, previous = -1; i < exceptions; i++) {
       const input = varint.read(reader);
       const version = varint.read(reader);
-      if (input <= previous || input >= inputs || version > versions || version === base) refuse();
+      if (input <= previous || input >= inputs || version > versions || version === usual) refuse();
       column[input] = version;
       previous = input;
     }
-    if (base !== largestGroup(column, versions) || !isCanonicalNumbering(column, versions)) refuse();
+    if (usual !== largestGroup(column, versions) || !isCanonicalNumbering(column, versions)) refuse();
     const digests = new Array<null>(versions).fill(null);
-    return { id: rowId, column, digests, prefixes: null, classification: classify(column, rule) };
+    const classification = classify(column, rule);
+    return { id: rowId, column, ...(baseVersion > 0 && { baseVersion }), digests, prefixes: null, classification };
   };
 
   const rows = list<ConflictRow>({ write: writeRow, read: readRow }, maxRows, 'conflict rows');
@@ -199,11 +210,13 @@ function writeDigests(writer: Writer, { digests, prefixes }: ConflictRow): void 
 }
 
 function readDigests(reader: Reader, row: MutableRow, shown: readonly boolean[], rule: ClassRule): void {
-  row.digests = shown.map((isShown) => (isShown ? digest.read(reader) : null));
-  if (areMinimalPrefixes(row, null, shown, rule)) return;
   const { offset } = reader;
   const refuse = (): never =>
     encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'withheld digests', offset });
+  row.digests = shown.map((isShown, v) => (isShown && v + 1 !== row.baseVersion ? digest.read(reader) : null));
+  // The reserved digest would let a leader list a bank that removed the key as the holder of a version.
+  if (row.digests.some((each) => each !== null && isReserved(row.id, each))) refuse();
+  if (areMinimalPrefixes(row, null, shown, rule)) return;
   const bits = varint.read(reader);
   if (bits < 1 || bits > 8 * VERSION_DIGEST_LENGTH) refuse();
   const of = shown.map((isShown) => (isShown ? null : prefixCodec(bits).read(reader)));
@@ -248,12 +261,13 @@ export type ColumnRefusal = 'equal-digests' | 'column-wrong' | 'digest-outside-c
  * Checks a table against the records that one input really holds, and returns the reason for rejecting it, or
  * null. In every row:
  * - the input must be listed as a holder exactly if it holds the key;
- * - its own digest must match the digest or prefix that is shown for its version, and no other version's
+ * - it must be listed with the base's version exactly if it holds that;
+ * - any other digest of its own must match the digest or prefix that is shown for its version, and no other version's
  * digest;
  * - no two versions may show the same digest.
  *
  * @param input the index of the checking bank among the inputs
- * @param held returns the bank's own version digest for a key id, or null
+ * @param held returns the bank's own holding for a key id, as in {@link Holdings}
  */
 export function checkColumn(
   table: ConflictTable,
@@ -266,7 +280,9 @@ export function checkColumn(
     if ((own === null) !== (version === 0)) return 'column-wrong';
     const shown = row.digests.flatMap((digest) => (digest ? [toHex(digest)] : []));
     if (new Set(shown).size < shown.length) return 'equal-digests';
-    if (own !== null && !mayBeVersion(row, version, own)) return 'digest-outside-class';
+    const holdsBase = own !== null && isReserved(row.id, own);
+    if (holdsBase !== (version === row.baseVersion)) return 'column-wrong';
+    if (own !== null && !holdsBase && !mayBeVersion(row, version, own)) return 'digest-outside-class';
   }
   return null;
 }

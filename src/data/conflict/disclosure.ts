@@ -17,7 +17,7 @@ export interface DisclosurePlan {
    * The dealers (the inputs that disperse the record) of each version of every disputed row that is opened,
    * at index `version − 1`, as ascending input indexes. They are the first f + 1 holders that are below their
    * rate limit, which is enough for one to be honest. A version whose holders have all reached the limit has
-   * no dealers: it stays closed and counts as withheld.
+   * no dealers: it stays closed and counts as withheld. The base's version needs no dealers.
    */
   readonly dealers: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
   /**
@@ -75,6 +75,8 @@ export interface DealtVersion {
  * 2f + 1, because false claims may then have settled it. A bank that has reached its limit is passed over. The row is disclosed
  * only if more than f holders remain, so that one is honest, and the versions that nobody remains to open have at most f holders.
  *
+ * Every bank has the base's version, so its holders disclose nothing: they are never charged or passed over.
+ *
  * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
@@ -83,11 +85,11 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   const servers = new Map<ConflictRow, readonly number[]>();
   const closed = new Map<ConflictRow, ClosedReason>();
   const remaining = Array.from({ length: table.inputs }, (_, input) => rateLimit - (penalties[input] ?? 0));
-  /** Returns the holders of each version (at index `version − 1`) that are below their rate limit. */
-  const eligibleHolders = ({ column, digests }: ConflictRow): number[][] => {
+  /** Returns the holders of each version (at index `version − 1`) that the rate limit does not pass over. */
+  const eligibleHolders = ({ column, digests, baseVersion }: ConflictRow): number[][] => {
     const eligible: number[][] = digests.map(() => []);
     for (const [input, version] of column.entries())
-      if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);
+      if (version === baseVersion || (version > 0 && remaining[input]! > 0)) eligible[version - 1]!.push(input);
     return eligible;
   };
   const charge = (inputs: readonly number[]): void => {
@@ -105,10 +107,10 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
         closed.set(row, 'rate-limit');
         continue;
       }
-      const rowDealers = eligible.map((supporters) => supporters.slice(0, faults + 1));
+      const rowDealers = eligible.map((holders, v) => (v + 1 === row.baseVersion ? [] : holders.slice(0, faults + 1)));
       dealers.set(row, rowDealers);
       charge(rowDealers.flat());
-    } else if (classification.support < 2 * faults + 1) {
+    } else if (classification.support < 2 * faults + 1 && classification.winner !== row.baseVersion) {
       const serving = eligibleHolders(row)[classification.winner! - 1]!;
       if (serving.length <= faults) {
         closed.set(row, 'rate-limit');
@@ -124,6 +126,12 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
 /** Returns whether a key is settled in favour of a record rather than of absence. */
 const hasWinner = (classification: KeyClassification): boolean =>
   classification.class === 'settled' && classification.winner! > 0;
+
+/** Returns whether the base's version of a row is opened or wins, so that the result may depend on its record. */
+export function usesBaseVersion(row: ConflictRow, plan: DisclosurePlan): boolean {
+  if (row.baseVersion === undefined || plan.closed.has(row)) return false;
+  return isOpened(row.classification) || row.classification.winner === row.baseVersion;
+}
 
 /** Returns the versions that `input` must disperse under the plan, in row order. */
 export function dealtBy(table: ConflictTable, plan: DisclosurePlan, input: number): DealtVersion[] {

@@ -1,3 +1,4 @@
+import { isReserved } from './base-version.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type ConflictRow, type DigestPrefixes, VERSION_DIGEST_LENGTH } from './conflict-row.js';
 import type { DisclosurePlan } from './disclosure.js';
@@ -7,22 +8,20 @@ import { type ClassRule, classify, isOpened, type KeyClassification } from './ke
 const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
 
 /**
- * Returns which versions of a row show their digest: the opened versions of a disputed key, or the winner of
- * a settled key. A closed row shows none.
+ * Returns which versions of a row are identified. These are the base's version, and those that show their digest:
+ * the opened versions of a disputed key, or the winner of a settled key. A closed row shows no digest.
  *
  * @param plan the disclosure plan, or null if no row is closed
  */
-export function shownVersions(
-  row: Pick<ConflictRow, 'digests' | 'classification'>,
-  plan: DisclosurePlan | null,
-): boolean[] {
+export function shownVersions(row: ConflictRow, plan: DisclosurePlan | null): boolean[] {
   const { class: keyClass, winner }: KeyClassification = row.classification;
-  if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => false);
-  if (isOpened(row.classification)) {
-    const dealers = plan?.dealers.get(row as ConflictRow);
-    return row.digests.map((_, v) => !dealers || dealers[v]!.length > 0);
-  }
-  return row.digests.map((_, v) => keyClass === 'settled' && winner === v + 1);
+  const dealers = plan?.dealers.get(row);
+  return row.digests.map((_, v) => {
+    if (v + 1 === row.baseVersion) return true;
+    if (plan?.closed.has(row)) return false;
+    if (isOpened(row.classification)) return !dealers || dealers[v]!.length > 0;
+    return keyClass === 'settled' && winner === v + 1;
+  });
 }
 
 /** Returns the first `bits` bits of a digest, padded with zero bits to whole bytes. */
@@ -93,14 +92,16 @@ export function areMinimalPrefixes(
 }
 
 /**
- * Returns whether a digest is consistent with what the row shows of a version. It must equal the version's
+ * Returns whether a record's digest is consistent with what the row shows of a version. It must equal the version's
  * digest if that is shown. Otherwise it must match the version's prefix and differ from all shown digests.
+ * The base's version has no digest, and the reserved digest is no record's.
  */
 export function mayBeVersion(
-  { digests, prefixes }: Pick<ConflictRow, 'digests' | 'prefixes'>,
+  { id, baseVersion, digests, prefixes }: ConflictRow,
   version: number,
   digest: Uint8Array,
 ): boolean {
+  if (version === baseVersion || isReserved(id, digest)) return false;
   const shown = digests[version - 1];
   if (shown) return equalBytes(shown, digest);
   if (digests.some((other) => other !== null && equalBytes(other, digest))) return false;

@@ -1,7 +1,6 @@
-import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { MAX_WRITTEN } from '../../crypto/hashes/sha256.js';
 import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/layers.js';
-import { DIGEST, type Entry, type RecordStorage } from './record-store.js';
+import { DIGEST, type RecordStorage } from './record-store.js';
 
 /** Read access to digests by row. The digests of a row never change. */
 type Digests = Pick<RecordStorage, 'digestsAround'>;
@@ -168,12 +167,4 @@ export function recordsRoot(store: Digests, rows: Uint32Array): Uint8Array {
   const tree = known.find((each) => each.bits === bits) ?? new BucketTree(store, bits);
   trees.set(store, [tree, ...known.filter((each) => each !== tree)].slice(0, 2));
   return tree.rootOf(rows);
-}
-
-/** Returns the {@link recordsRoot} of entries, in key-digest order, that are not in a single store. */
-export function entriesRoot(entries: readonly Pick<Entry, 'keyDigest' | 'digest'>[]): Uint8Array {
-  const keyDigests = joinBytes(entries.map(({ keyDigest }) => keyDigest));
-  const digests = joinBytes(entries.map(({ digest }) => digest));
-  const block = { first: 0, keyDigests, digests };
-  return recordsRoot({ digestsAround: () => block }, Uint32Array.from(entries.keys()));
 }

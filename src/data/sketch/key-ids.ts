@@ -42,8 +42,13 @@ export class KeyIds {
 
   /** Returns the first four bytes of the id at a position, as a big-endian number. */
   prefix(position: number): number {
-    const lane = this.#lanes[ITEM_LANES * position]!;
-    return ((lane << 24) | ((lane & 0xff00) << 8) | ((lane >>> 8) & 0xff00) | (lane >>> 24)) >>> 0;
+    return swapBytes(this.#lanes[ITEM_LANES * position]!);
+  }
+
+  /** Compares the ids at two positions in byte order. */
+  compare(a: number, b: number): number {
+    const lanes = this.#lanes;
+    return this.prefix(a) - this.prefix(b) || swapBytes(lanes[ITEM_LANES * a + 1]!) - swapBytes(lanes[ITEM_LANES * b + 1]!);
   }
 
   /** Returns the slot of the item with this id, or the empty slot where it would go. */
@@ -56,3 +61,7 @@ export class KeyIds {
     }
   }
 }
+
+/** Reads the bytes of a little-endian lane as a big-endian number. */
+const swapBytes = (lane: number): number =>
+  ((lane << 24) | ((lane & 0xff00) << 8) | ((lane >>> 8) & 0xff00) | (lane >>> 24)) >>> 0;

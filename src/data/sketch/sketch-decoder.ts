@@ -28,6 +28,8 @@ export class SketchDecoder {
   readonly #cursors = new Cursors(0);
   /** The side of each found item: +1 if only the remote side holds it, −1 if only the local side does. */
   readonly #sides: (1 | -1)[] = [];
+  /** The checksum of each found item. */
+  readonly #checksums: number[] = [];
   readonly #remoteOnly: Uint8Array[] = [];
   readonly #localOnly: Uint8Array[] = [];
   readonly #hash = new Uint32Array(HASH_LANES);
@@ -45,7 +47,7 @@ export class SketchDecoder {
   constructor(local: Sketch<ItemHasher>, limit: number = MAX_SKETCH_SYMBOLS) {
     this.#local = local;
     this.#residual = new Symbols(local.items.key.width);
-    this.#found = new ItemTable(0, local.items.key.width);
+    this.#found = new ItemTable(0, local.items.key);
     this.#limit = Math.min(limit, MAX_SKETCH_SYMBOLS);
   }
 
@@ -113,9 +115,11 @@ export class SketchDecoder {
    * @param items distinct items, none of which is held locally
    */
   assume(items: readonly Uint8Array[]): void {
-    const { table } = SketchItems.fromItems(this.#local.items.key, items);
-    for (let i = 0; i < table.size; i++)
-      this.#remember(table.lanes, i * table.width, table.hashes, i * HASH_LANES, 1);
+    const { table, key } = SketchItems.fromItems(this.#local.items.key, items);
+    for (let i = 0; i < table.size; i++) {
+      key.hashItem(table.lanes, i * table.width, this.#hash);
+      this.#remember(table.lanes, i * table.width, 1);
+    }
     this.#assumed = this.#found.size;
   }
 
@@ -164,11 +168,11 @@ export class SketchDecoder {
    */
   #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;
-    const { lanes, hashes, width } = this.#found;
+    const { lanes, width } = this.#found;
     const sign = this.#sides[found] === 1 ? -1 : 1;
     for (; cursors.next[found]! < this.#residual.length; cursors.advance(found)) {
       const symbol = cursors.next[found]!;
-      this.#residual.mix(symbol, lanes, found * width, hashes[found * HASH_LANES]!, sign);
+      this.#residual.mix(symbol, lanes, found * width, this.#checksums[found]!, sign);
       const count = this.#residual.counts[symbol];
       if (count === 1 || count === -1) changed?.push(symbol);
     }
@@ -197,7 +201,7 @@ export class SketchDecoder {
     if (this.#hash[0] !== lanes[at + stride - 1]) return false;
     const cursors = this.#cursors;
     const found = this.#found.size;
-    cursors.start(found, this.#hash, 0);
+    cursors.start(found, this.#hash);
     while (cursors.next[found]! < symbol) cursors.advance(found);
     return cursors.next[found] === symbol;
   }
@@ -206,7 +210,7 @@ export class SketchDecoder {
   #accept(symbol: number, side: 1 | -1): void {
     const { lanes, stride } = this.#residual;
     const at = symbol * stride;
-    const held = this.#local.items.table.has(lanes, at, this.#hash, 0);
+    const held = this.#local.items.table.has(lanes, at, this.#hash);
     // An item that both sides hold cancels before peeling. An item that neither holds was forged or
     // subtracted too often.
     if (side === 1 && held) this.#fail('held-by-both');
@@ -214,19 +218,20 @@ export class SketchDecoder {
     // Each found item empties one symbol permanently. Without this bound and the check for repeats, crafted
     // symbols could add and remove one item forever.
     if (this.#found.size - this.#assumed === this.received) this.#fail('more-items-than-symbols');
-    if (!this.#remember(lanes, at, this.#hash, 0, side)) this.#fail('twice');
+    if (!this.#remember(lanes, at, side)) this.#fail('twice');
     (side === 1 ? this.#remoteOnly : this.#localOnly).push(lanesToBytes(lanes, at, 4 * this.#found.width));
   }
 
   /**
-   * Adds an item to the found items, which are subtracted from every symbol. Returns false if it is already
+   * Adds an item, whose hash is in `#hash`, to the found items, which are subtracted from every symbol. Returns false if it is already
    * there.
    */
-  #remember(lanes: Uint32Array, from: number, hashes: Uint32Array, at: number, side: 1 | -1): boolean {
-    if (!this.#found.add(lanes, from, hashes, at)) return false;
+  #remember(lanes: Uint32Array, from: number, side: 1 | -1): boolean {
+    if (!this.#found.add(lanes, from, this.#hash)) return false;
     const found = this.#found.size - 1;
     this.#sides.push(side);
-    this.#cursors.start(found, this.#found.hashes, found);
+    this.#checksums.push(this.#hash[0]!);
+    this.#cursors.start(found, this.#hash);
     return true;
   }
 

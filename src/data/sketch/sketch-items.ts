@@ -1,6 +1,7 @@
+import type { NumberedClaims } from '../base/numbered-claims.js';
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import { copyInto, DIGEST, type DigestBlock, type RecordStorage } from '../records/record-store.js';
+import { copyInto, DIGEST, type DigestBlock } from '../records/record-store.js';
 import {
   HASH_LANES,
   type ItemHasher,
@@ -11,8 +12,8 @@ import {
 } from './sketch-key.js';
 
 /**
- * A growable set of sketch items and their hashes, indexed by content. Both are stored in flat arrays of
- * 32-bit words (lanes).
+ * A growable set of sketch items, indexed by content and stored in a flat array of 32-bit words (lanes). Their
+ * hashes are not stored, because they would take two thirds as much memory again.
  *
  * The index is an open-addressing hash table with double hashing. Finding an item with a chosen probe
  * sequence takes about m² tries for a table of m slots, so even a holder of the sketch key cannot make
@@ -25,34 +26,31 @@ export class ItemTable {
   readonly width: number;
   /** The items, one after the other. */
   lanes: Uint32Array;
-  /** The hashes of the items, {@link HASH_LANES} lanes each. */
-  hashes: Uint32Array;
   /** The hash table: each slot holds an item's position + 1, or 0 if it is empty. It is at most half full. */
   #slots: Int32Array;
 
   /** @param capacity the initial capacity in items */
-  constructor(capacity: number, width: number) {
+  constructor(capacity: number, private readonly key: ItemHasher) {
+    const { width } = key;
     this.width = width;
     const allocated = Math.max(8, capacity);
     this.lanes = new Uint32Array(allocated * width);
-    this.hashes = new Uint32Array(allocated * HASH_LANES);
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * allocated)));
   }
 
-  /** Returns whether the set contains the item at `lanes[from..]`, whose hash is at `itemHash[at..]`. */
-  has(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): boolean {
-    return this.#slots[this.#slot(lanes, from, itemHash, at)] !== 0;
+  /** Returns whether the set contains the item at `lanes[from..]`, given its hash. */
+  has(lanes: Uint32Array, from: number, itemHash: Uint32Array): boolean {
+    return this.#slots[this.#slot(lanes, from, itemHash)] !== 0;
   }
 
-  /** Adds an item and its hash. Returns false, and adds nothing, if the item is already present. */
-  add(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): boolean {
+  /** Adds an item, given its hash. Returns false, and adds nothing, if the item is already present. */
+  add(lanes: Uint32Array, from: number, itemHash: Uint32Array): boolean {
     if (2 * (this.size + 1) > this.#slots.length) this.#grow();
-    const slot = this.#slot(lanes, from, itemHash, at);
+    const slot = this.#slot(lanes, from, itemHash);
     if (this.#slots[slot] !== 0) return false;
     const { width } = this;
     const position = this.size++;
     for (let i = 0; i < width; i++) this.lanes[position * width + i] = lanes[from + i]!;
-    for (let i = 0; i < HASH_LANES; i++) this.hashes[position * HASH_LANES + i] = itemHash[at + i]!;
     this.#slots[slot] = position + 1;
     return true;
   }
@@ -62,12 +60,18 @@ export class ItemTable {
     return lanesToBytes(this.lanes, position * this.width, 4 * this.width);
   }
 
+  /** Writes the bytes of the item at `position` into `memory` at offset `to`. */
+  write(position: number, memory: Uint8Array, to: number): void {
+    const { lanes, width } = this;
+    for (let i = 0; i < 4 * width; i++) memory[to + i] = lanes[position * width + (i >>> 2)]! >>> (8 * (i & 3));
+  }
+
   /** Returns the slot that holds the item, or the empty slot where it would go. */
-  #slot(lanes: Uint32Array, from: number, itemHash: Uint32Array, at: number): number {
+  #slot(lanes: Uint32Array, from: number, itemHash: Uint32Array): number {
     const { width } = this;
     const mask = this.#slots.length - 1;
-    const step = itemHash[at + 1]! | 1;
-    for (let slot = itemHash[at + 2]! & mask; ; slot = (slot + step) & mask) {
+    const step = itemHash[1]! | 1;
+    for (let slot = itemHash[2]! & mask; ; slot = (slot + step) & mask) {
       const position = this.#slots[slot]! - 1;
       if (position < 0) return slot;
       const held = position * width;
@@ -78,12 +82,14 @@ export class ItemTable {
   }
 
   #grow(): void {
-    const { lanes, hashes, size, width } = this;
+    const { lanes, size, width, key } = this;
     this.lanes = copyInto(new Uint32Array(2 * lanes.length), lanes);
-    this.hashes = copyInto(new Uint32Array(2 * hashes.length), hashes);
     this.#slots = new Int32Array(2 * this.#slots.length);
-    for (let position = 0; position < size; position++)
-      this.#slots[this.#slot(lanes, position * width, hashes, position * HASH_LANES)] = position + 1;
+    const itemHash = new Uint32Array(HASH_LANES);
+    for (let position = 0; position < size; position++) {
+      key.hashItem(lanes, position * width, itemHash);
+      this.#slots[this.#slot(lanes, position * width, itemHash)] = position + 1;
+    }
   }
 }
 
@@ -128,15 +134,20 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
   }
 
   /**
-   * Computes the items of the given rows of a store, in that order.
+   * Computes the items of claims: those of the records in their order, and then those of the removals, whose
+   * version digest is the reserved one.
    * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
    * @internal
    */
-  static fromStore(key: SketchKey, store: RecordStorage, rows: Uint32Array): SketchItems {
+  static fromClaims(key: SketchKey, { records: { store, rows }, replaced, removed }: NumberedClaims): SketchItems {
     let last: DigestBlock | undefined;
     let keys: DataView;
     let records: DataView;
-    return SketchItems.#build(key, rows.length, (i, lanes) => {
+    return SketchItems.#build(key, rows.length + removed.length, (i, lanes) => {
+      if (i >= rows.length) {
+        key.baseRowLanes(removed[i - rows.length]!, lanes.fill(0));
+        return;
+      }
       const block = store.digestsAround(rows[i]!);
       if (block !== last) {
         last = block;
@@ -144,6 +155,7 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
         records = new DataView(block.digests.buffer, block.digests.byteOffset);
       }
       key.storedLanes(keys, records, DIGEST * (rows[i]! - block.first), lanes);
+      if (replaced?.[i]) key.baseRowLanes(replaced[i]!, lanes);
     });
   }
 
@@ -181,11 +193,14 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
 
   /** Returns the items that are missing from another set under the same sketch key, 24 bytes each. */
   without(other: SketchItems): Uint8Array[] {
-    const { size, lanes, hashes, width } = this.table;
-    const places = Array.from({ length: size }, (_, i) => i);
-    return places
-      .filter((i) => !other.table.has(lanes, i * width, hashes, i * HASH_LANES))
-      .map((i) => this.table.bytes(i));
+    const { size, lanes, width } = this.table;
+    const itemHash = new Uint32Array(HASH_LANES);
+    const missing: Uint8Array[] = [];
+    for (let i = 0; i < size; i++) {
+      this.key.hashItem(lanes, i * width, itemHash);
+      if (!other.table.has(lanes, i * width, itemHash)) missing.push(this.table.bytes(i));
+    }
+    return missing;
   }
 
   static #build<Key extends ItemHasher>(
@@ -193,13 +208,13 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
     size: number,
     load: (i: number, lanes: Uint32Array) => void,
   ): SketchItems<Key> {
-    const table = new ItemTable(size, key.width);
+    const table = new ItemTable(size, key);
     const lanes = new Uint32Array(key.width);
     const itemHash = new Uint32Array(HASH_LANES);
     for (let i = 0; i < size; i++) {
       load(i, lanes);
       key.hashItem(lanes, 0, itemHash);
-      if (!table.add(lanes, 0, itemHash, 0)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
+      if (!table.add(lanes, 0, itemHash)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
     }
     return new SketchItems(key, table);
   }

@@ -22,6 +22,14 @@ export const HASH_LANES = 4;
  */
 const KEYLESS_BITS = 0xffff;
 
+/**
+ * The mask of an id's second lane without its top bit. That bit is set in the ids of the base's rows, and clear in
+ * those of new keys.
+ */
+const ID_BITS = 0x7fffffff;
+/** The rounds of the Feistel network that permutes row numbers. Four make a strong pseudo-random permutation. */
+const FEISTEL_ROUNDS = 4;
+
 /** The reason why a sketch or its decoder rejected its input. */
 export type SketchError =
   /** Two items have the same 24 bytes, so they would cancel out. */
@@ -70,6 +78,7 @@ export interface ItemHasher {
 export class SketchKey implements ItemHasher {
   readonly width = ITEM_LANES;
   readonly #id: Uint32Array;
+  readonly #rowId: Uint32Array;
   readonly #version: Uint32Array;
   readonly #check: Uint32Array;
   readonly #digest = new Uint32Array(8);
@@ -84,14 +93,44 @@ export class SketchKey implements ItemHasher {
   constructor(key: Uint8Array) {
     expectBytes(key, SKETCH_KEY_LENGTH, 'sketch key');
     this.#id = sipHashKey(idKeyOf(key));
+    this.#rowId = sipHashKey(hash('sketch-row-id', key).subarray(0, SIPHASH_KEY_LENGTH));
     this.#version = sipHashKey(hash('sketch-version', key).subarray(0, SIPHASH_KEY_LENGTH));
     this.#check = sipHashKey(hash('sketch-check', key).subarray(0, SIPHASH_KEY_LENGTH));
   }
 
-  /** Returns the 8-byte id of a record's key. */
+  /** Returns the 8-byte id of a key that the base lacks. */
   keyId(keyDigest: Uint8Array): Uint8Array {
     this.#prf(this.#id, keyDigest, 'key digest');
+    this.#out[1]! &= ID_BITS;
     return lanesToBytes(this.#out, 0, KEY_ID_LENGTH);
+  }
+
+  /**
+   * Returns the 8-byte id of the base's row with this number. It is a keyed permutation of the number (Luby and
+   * Rackoff, 1988). Such ids never collide, every bank can tell which row an id names, and the order in which the
+   * conflict table charges the rate limit changes with every view.
+   */
+  baseRowId(number: number): Uint8Array {
+    const lanes = new Uint32Array(2);
+    this.baseRowLanes(number, lanes);
+    return lanesToBytes(lanes, 0, KEY_ID_LENGTH);
+  }
+
+  /** Writes {@link baseRowId} into the first two lanes of `out`. */
+  baseRowLanes(number: number, out: Uint32Array): void {
+    out[0] = number;
+    out[1] = 0;
+    for (let round = 0; round < FEISTEL_ROUNDS; round++) this.#feistelRound(round, out);
+    out[1]! |= ~ID_BITS;
+  }
+
+  /** Returns the number whose {@link baseRowId} is the first 8 bytes of `id`, or null if there is none. */
+  baseRowNumber(id: Uint8Array): number | null {
+    const high = littleEndian32(id, 4);
+    if ((high & ~ID_BITS) === 0) return null;
+    const halves = Uint32Array.of(littleEndian32(id, 0), high & ID_BITS);
+    for (let round = FEISTEL_ROUNDS - 1; round >= 0; round--) this.#feistelRound(round, halves);
+    return halves[1] === 0 ? halves[0]! : null;
   }
 
   /**
@@ -104,7 +143,7 @@ export class SketchKey implements ItemHasher {
     return lanesToBytes(this.#out, 0, VERSION_DIGEST_LENGTH);
   }
 
-  /** Returns the 24-byte item of a record: `keyId ‖ versionDigest`. */
+  /** Returns the 24-byte item of a record whose key the base lacks: `keyId ‖ versionDigest`. */
   item(keyDigest: Uint8Array, recordDigest: Uint8Array): Uint8Array {
     const lanes = new Uint32Array(ITEM_LANES);
     this.itemLanes(keyDigest, recordDigest, lanes, 0);
@@ -115,7 +154,7 @@ export class SketchKey implements ItemHasher {
   itemLanes(keyDigest: Uint8Array, recordDigest: Uint8Array, out: Uint32Array, to: number): void {
     this.#prf(this.#id, keyDigest, 'key digest');
     out[to] = this.#out[0]!;
-    out[to + 1] = this.#out[1]!;
+    out[to + 1] = this.#out[1]! & ID_BITS;
     this.#versionOf(recordDigest);
     for (let i = 0; i < 4; i++) out[to + 2 + i] = this.#out[i]!;
   }
@@ -131,6 +170,7 @@ export class SketchKey implements ItemHasher {
       pair[8 + i] = recordDigests.getInt32(at + 4 * i, true);
     }
     sipHashLanes(this.#id, pair, 0, 8, out);
+    out[1]! &= ID_BITS;
     sipHashLanes(this.#version, pair, 8, 8, this.#out);
     for (let i = 0; i < 4; i++) out[2 + i] = this.#out[i]!;
     out[2] = (out[2]! & ~KEYLESS_BITS) | (pair[8]! & KEYLESS_BITS);
@@ -142,6 +182,15 @@ export class SketchKey implements ItemHasher {
    */
   hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void {
     sipHashLanes(this.#check, lanes, from, ITEM_LANES, out);
+  }
+
+  /** Applies or undoes one round on halves of 32 and 31 bits. Even rounds change the second half. */
+  #feistelRound(round: number, halves: Uint32Array): void {
+    const source = round % 2;
+    this.#digest[0] = halves[source]!;
+    this.#digest[1] = round;
+    sipHashLanes(this.#rowId, this.#digest, 0, 2, this.#out);
+    halves[1 - source]! ^= source === 0 ? this.#out[0]! & ID_BITS : this.#out[0]!;
   }
 
   #versionOf(recordDigest: Uint8Array): void {
@@ -176,5 +225,6 @@ export function keyIdUnder(idKey: Uint8Array, keyDigest: Uint8Array): Uint8Array
   const lanes = Uint32Array.from({ length: 8 }, (_, i) => littleEndian32(keyDigest, 4 * i));
   const out = new Uint32Array(4);
   sipHashLanes(sipHashKey(idKey), lanes, 0, 8, out);
+  out[1]! &= ID_BITS;
   return lanesToBytes(out, 0, KEY_ID_LENGTH);
 }

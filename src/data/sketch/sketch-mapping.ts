@@ -1,5 +1,4 @@
 import { copyInto } from '../records/record-store.js';
-import { HASH_LANES } from './sketch-key.js';
 
 /**
  * The mapping from items to coded symbols, following Yang, Gilad and Alizadeh, "Practical Rateless Set
@@ -32,12 +31,12 @@ export class Cursors {
     this.#state = new Uint32Array(2 * this.next.length);
   }
 
-  /** Resets cursor `at` to symbol 0, for the item whose hash is at `position` in `hashes`. */
-  start(at: number, hashes: Uint32Array, position: number): void {
+  /** Resets cursor `at` to symbol 0, for the item with this hash. */
+  start(at: number, itemHash: Uint32Array): void {
     if (at >= this.next.length) this.#grow();
     this.next[at] = 0;
-    const low = hashes[position * HASH_LANES + 2]!;
-    const high = hashes[position * HASH_LANES + 3]!;
+    const low = itemHash[2]!;
+    const high = itemHash[3]!;
     // The generator must not start in the all-zero state.
     this.#state[2 * at] = low === 0 && high === 0 ? 1 : low;
     this.#state[2 * at + 1] = high;

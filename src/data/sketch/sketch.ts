@@ -14,25 +14,26 @@ import { HASH_LANES, type ItemHasher, type SketchKey, sketchError } from './sket
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
+/** A pass over the items computes at least one symbol for so many of them, so that most sketches need one pass. */
+const ITEMS_PER_SYMBOL = 64;
+
 /**
  * A keyed rateless sketch of a dataset: an unbounded sequence of coded symbols. About 1.4 symbols for each
  * difference let another holder of the sketch key list all differences.
  *
  * The sequence does not depend on how it is requested, so a receiver that needs more symbols requests only
- * the additional ones. Computed symbols are cached, at 32 bytes each.
+ * the additional ones. Computed symbols are cached, at 32 bytes each. Nothing is kept for each item, so every
+ * extension is a pass over all items. It at least doubles the symbols, and its time grows only with their logarithm.
  */
 export class Sketch<Key extends ItemHasher = SketchKey> {
   /** The items that the sketch encodes. */
   readonly items: SketchItems<Key>;
-  readonly #cursors: Cursors;
   readonly #symbols: Symbols;
 
   /** Creates the sketch of these items, without copying them. */
   constructor(items: SketchItems<Key>) {
     this.items = items;
     this.#symbols = new Symbols(items.key.width);
-    this.#cursors = new Cursors(items.size);
-    for (let i = 0; i < items.size; i++) this.#cursors.start(i, items.table.hashes, i);
   }
 
   /**
@@ -57,12 +58,18 @@ export class Sketch<Key extends ItemHasher = SketchKey> {
   first(length: number): Symbols {
     const symbols = this.#symbols;
     if (length <= symbols.length) return symbols;
-    symbols.extend(length);
-    const { lanes, hashes, width } = this.items.table;
-    const cursors = this.#cursors;
-    for (let i = 0; i < this.items.size; i++) {
-      for (; cursors.next[i]! < length; cursors.advance(i))
-        symbols.mix(cursors.next[i]!, lanes, i * width, hashes[i * HASH_LANES]!, 1);
+    const { key, size, table } = this.items;
+    const { lanes, width } = table;
+    const from = symbols.length;
+    const ahead = Math.min(Math.max(2 * from, Math.floor(size / ITEMS_PER_SYMBOL)), MAX_SKETCH_SYMBOLS);
+    const to = Math.max(length, ahead);
+    symbols.extend(to);
+    const cursor = new Cursors(1);
+    const itemHash = new Uint32Array(HASH_LANES);
+    for (let i = 0; i < size; i++) {
+      key.hashItem(lanes, i * width, itemHash);
+      for (cursor.start(0, itemHash); cursor.next[0]! < to; cursor.advance(0))
+        if (cursor.next[0]! >= from) symbols.mix(cursor.next[0]!, lanes, i * width, itemHash[0]!, 1);
     }
     return symbols;
   }

@@ -13,19 +13,17 @@ import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
 import { leafHashes } from '../../crypto/merkle/layers.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
+import type { Base } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
+import { claimCount, claimsRoot, type NumberedClaims, numberClaims, tableStatistics } from '../../data/base/numbered-claims.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
-import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { DIGEST, type RecordStorage } from '../../data/records/record-store.js';
-import { copyDigest, recordsRoot } from '../../data/records/records-root.js';
-import { columnStatistics, statisticsToScalars } from '../../data/records/statistics.js';
-import { KeyIds } from '../../data/sketch/key-ids.js';
-import { Sketch } from '../../data/sketch/sketch.js';
-import { SketchItems } from '../../data/sketch/sketch-items.js';
-import { SketchKey } from '../../data/sketch/sketch-key.js';
+import { DIGEST } from '../../data/records/record-store.js';
+import { copyDigest } from '../../data/records/records-root.js';
+import { statisticsToScalars } from '../../data/records/statistics.js';
 import type { Manifest } from '../config/manifest.js';
 import type { StatisticsMode } from '../config/parameters.js';
 import { runParts } from '../signing/run.js';
-import { RecordsDigest } from './records-digest.js';
+import { CommonClaims, KeyedClaims } from './keyed-claims.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
 /** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
@@ -69,38 +67,51 @@ export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: nu
 }
 
 /**
- * A bank's own dataset in one run of an epoch, with the Merkle tree, statistics and secrets that are derived from it.
+ * A bank's claims against the base in one run of an epoch, with the Merkle tree, statistics and secrets that are
+ * derived from them.
  *
  * Salts, blinding factors and the randomness for dispersal come from one secret, which depends on the vault
- * key, the scope and the records. Two Pedersen commitments with the same blinding reveal the difference of
+ * key, the scope, the base and the claims. Two Pedersen commitments with the same blinding reveal the difference of
  * their values, which can be guessed. So no secret may repeat if anything differs, and every secret must
  * repeat if nothing does, as after a restart.
  */
 export class OwnData implements Erasable {
   /** The run that the records are for. */
   readonly run: number;
+  readonly claims: NumberedClaims;
   readonly #secret: Uint8Array;
   #isErased = false;
-  #keyed: KeyedRecords | null = null;
+  #keyed: KeyedClaims | null = null;
   /**
-   * The Merkle tree over the salted records, built on first use. It stores no leaves: a proof recomputes the
+   * The Merkle tree over the salted claims, built on first use. It stores no leaves: a proof recomputes the
    * nearby leaves that it needs.
    */
   #tree: merkle.MerkleTree | null = null;
   #columns: readonly bigint[] | null = null;
-  #common: CommonRecords | null = null;
+  #common: CommonClaims | null = null;
   #longestRecord: number | null = null;
 
   /** @param vault the bank's 32-byte secret for salts and blinding factors; it is not retained */
   constructor(
-    readonly dataset: Dataset,
+    claims: Claims,
     vault: Uint8Array,
     { consortiumId, bank, epoch, run = 0 }: OwnDataScope,
   ) {
-    const root = recordsRoot(dataset.store, dataset.rows);
+    const root = claimsRoot(claims);
     const scope = [consortiumId, uint64(bank), uint64(epoch)];
     this.run = run;
+    this.claims = numberClaims(claims);
     this.#secret = keyedHash('epoch-secret', vault, ...scope, root, ...runParts(run));
+  }
+
+  /** The base of the epoch. */
+  get base(): Base {
+    return this.claims.base;
+  }
+
+  /** The number of claims: records and removals. */
+  get claimCount(): number {
+    return claimCount(this.claims);
   }
 
   /**
@@ -113,7 +124,7 @@ export class OwnData implements Erasable {
   }
 
   /**
-   * Returns the Merkle root over the records in key-digest order. Each leaf has its own 256-bit salt, because
+   * Returns the Merkle root over the claimed records in key-digest order, followed by the removals. Each leaf has its own 256-bit salt, because
    * account numbers and amounts can be guessed, and an unsalted leaf in an inclusion proof would confirm a
    * guess.
    */
@@ -122,7 +133,7 @@ export class OwnData implements Erasable {
   }
 
   /**
-   * Opens the records with these key ids: each with its index and salt, and one proof for all of them under
+   * Opens the claimed records with these key ids: each with its index and salt, and one proof for all of them under
    * the data root. The proof reveals nothing about other records, because its nodes are hashes of salted
    * leaves.
    *
@@ -139,15 +150,15 @@ export class OwnData implements Erasable {
         salt: this.#salts(index, 1),
         record: encodeWireRecord(entry),
       })),
-      items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
+      items: found.map(({ version }, i) => concatBytes(ids[i]!, version)),
       proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
     };
   }
 
-  /** Returns the length in bytes of the longest record in canonical form, or 0 if the dataset is empty. */
+  /** Returns the length in bytes of the longest record, in canonical form, of the base and the claims. */
   longestRecord(): number {
-    const { store, rows } = this.dataset;
-    this.#longestRecord ??= rows.reduce((longest, row) => Math.max(longest, store.bytes(row).length), 0);
+    const { store, rows } = this.claims.records;
+    this.#longestRecord ??= rows.reduce((longest, row) => Math.max(longest, store.bytes(row).length), this.base.longestRecord);
     return this.#longestRecord;
   }
 
@@ -162,7 +173,7 @@ export class OwnData implements Erasable {
 
   /**
    * Returns the Pedersen vector commitment (32 bytes) to the count, sum and sum of squares of every numeric
-   * column.
+   * column of the bank's whole table.
    */
   statisticsCommitment(mode: StatisticsMode): Uint8Array {
     const { values, blinding } = this.statistics(mode);
@@ -177,26 +188,26 @@ export class OwnData implements Erasable {
     return this.#derive('slices', utf8(purpose), context);
   }
 
-  /** Returns the records indexed under a view's sketch key. The last result is cached. */
-  keyed(sketchKey: Uint8Array): KeyedRecords {
+  /** Returns the claims indexed under a view's sketch key. The last result is cached. */
+  keyed(sketchKey: Uint8Array): KeyedClaims {
     const name = toHex(sketchKey);
-    if (this.#keyed?.name !== name) this.#keyed = new KeyedRecords(name, sketchKey, this.dataset, this.run);
+    if (this.#keyed?.name !== name) this.#keyed = new KeyedClaims(name, sketchKey, this.claims, this.run);
     return this.#keyed;
   }
 
   /**
-   * Returns the common records, which are all records except those with the given key ids (hex). The last
+   * Returns the common claims, which are all claims except those with the given key ids (hex). The last
    * result is cached.
    */
-  common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonRecords {
+  common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonClaims {
     const keyed = this.keyed(sketchKey);
     if (!this.#common?.matches(keyed, excluded))
-      this.#common = new CommonRecords(this.dataset.store, keyed, excluded);
+      this.#common = new CommonClaims(keyed, excluded);
     return this.#common;
   }
 
   #columnScalars(): readonly bigint[] {
-    this.#columns ??= statisticsToScalars(columnStatistics(this.dataset));
+    this.#columns ??= statisticsToScalars(tableStatistics(this.claims));
     return this.#columns;
   }
 
@@ -221,156 +232,29 @@ export class OwnData implements Erasable {
   #dataTree(): merkle.MerkleTree {
     if (!this.#tree && this.#isErased) throw erasedError();
     this.#tree ??= new merkle.MerkleTree({
-      size: this.dataset.size,
+      size: this.claimCount,
       leaves: (from, count) => this.#saltedLeaves(from, count),
     });
     return this.#tree;
   }
 
-  /** Returns the `recordLeaf` of `count` records, starting at index `from`. */
+  /**
+   * Returns the leaves of `count` claims, starting at index `from`. A record has its `recordLeaf`. A removal has
+   * the row's number in place of the record, and is never opened.
+   */
   #saltedLeaves(from: number, count: number): Uint8Array {
-    const { store, rows } = this.dataset;
+    const { records, removed } = this.claims;
+    const { store, rows } = records;
     const salts = this.#salts(from, count);
-    const leaves = leafHashes(count, (i, memory, at) =>
-      store.write(rows[from + i]!, memory, copyDigest(salts, i, memory, at)),
-    );
+    const leaves = leafHashes(count, (i, memory, at) => {
+      const end = copyDigest(salts, i, memory, at);
+      if (from + i < rows.length) return store.write(rows[from + i]!, memory, end);
+      const number = uint64(removed[from + i - rows.length]!);
+      memory.set(number, end);
+      return end + number.length;
+    });
     eraseBytes(salts);
     return leaves;
   }
 }
 
-/** The records that a bank holds outside the conflict table, and their Merkle root. */
-export class CommonRecords {
-  readonly root: Uint8Array;
-  readonly #rows: Uint32Array;
-  #entries: readonly Entry[] | undefined;
-
-  constructor(
-    private readonly store: RecordStorage,
-    private readonly keyed: KeyedRecords,
-    private readonly excluded: ReadonlySet<string>,
-  ) {
-    this.#rows = keyed.rowsWithout(excluded);
-    this.root = recordsRoot(store, this.#rows);
-  }
-
-  get size(): number {
-    return this.#rows.length;
-  }
-
-  /** The records in key-digest order. The objects are created on first use. */
-  get entries(): readonly Entry[] {
-    this.#entries ??= Array.from(this.#rows, (row) => this.store.entry(row));
-    return this.#entries;
-  }
-
-  /** Returns whether this object was built from the same records and the same excluded ids. */
-  matches(keyed: KeyedRecords, excluded: ReadonlySet<string>): boolean {
-    if (keyed !== this.keyed || excluded.size !== this.excluded.size) return false;
-    for (const id of excluded) if (!this.excluded.has(id)) return false;
-    return true;
-  }
-}
-
-/**
- * A bank's records indexed under the sketch key of one view, with at most one record for each key id.
- *
- * Ids have 64 bits and a leader knows its sketch key in advance, so with 2^32 evaluations it can find two
- * keys with the same id, and both may end up in an honest bank's dataset. Only the first such record in
- * key-digest order is indexed. The others are {@link KeyedRecords.colliding}: in this view's sketches, drafts
- * and inclusion requests, the bank acts as if it lacked them.
- */
-export class KeyedRecords {
-  /**
-   * The records whose key id equals that of an indexed record. A bank that has any does not attest in this
-   * view.
-   */
-  readonly colliding: readonly Entry[];
-  readonly sketch: Sketch;
-  /** Computes the digest of the indexed records, or of a dataset that differs from them. */
-  readonly digest: RecordsDigest;
-  readonly key: SketchKey;
-  readonly #store: RecordStorage;
-  /** The dataset index of each indexed record, ascending. Null if no record collides. */
-  readonly #indices: Uint32Array | null;
-  /** The storage row of each indexed record. */
-  readonly #rows: Uint32Array;
-  readonly #keyIds: KeyIds;
-  #ids: readonly string[] | undefined;
-
-  /** @param name the sketch key in hex, which identifies the view */
-  constructor(
-    readonly name: string,
-    key: Uint8Array,
-    dataset: Dataset,
-    run: number,
-  ) {
-    const { store, rows } = dataset;
-    this.key = new SketchKey(key);
-    this.#store = store;
-    let items = SketchItems.fromStore(this.key, store, rows);
-    let keyIds = new KeyIds(items);
-    const collisions = new Set(keyIds.repeated);
-    this.colliding = keyIds.repeated.map((index) => store.entry(rows[index]!));
-    this.#indices =
-      collisions.size === 0 ? null : Uint32Array.from(rows.keys()).filter((index) => !collisions.has(index));
-    this.#rows = this.#indices?.map((index) => rows[index]!) ?? rows;
-    if (this.#indices) {
-      items = SketchItems.fromStore(this.key, store, this.#rows);
-      keyIds = new KeyIds(items);
-    }
-    this.sketch = new Sketch(items);
-    this.#keyIds = keyIds;
-    this.digest = new RecordsDigest(items, keyIds, run);
-  }
-
-  /** The number of indexed records. */
-  get size(): number {
-    return this.#rows.length;
-  }
-
-  /** The indexed records in key-digest order. */
-  get entries(): readonly Entry[] {
-    return Array.from(this.#rows, (row) => this.#store.entry(row));
-  }
-
-  /** The key ids of the indexed records in hex, in the same order. */
-  get ids(): readonly string[] {
-    this.#ids ??= Array.from(this.#rows, (_, position) => this.#keyIds.at(position));
-    return this.#ids;
-  }
-
-  /** Returns the storage rows of the indexed records whose key ids (hex) are not excluded. */
-  rowsWithout(excluded: ReadonlySet<string>): Uint32Array {
-    const isExcluded = new Uint8Array(this.#rows.length);
-    for (const id of excluded) {
-      const position = this.#keyIds.find(id);
-      if (position >= 0) isExcluded[position] = 1;
-    }
-    const rows = new Uint32Array(isExcluded.length);
-    let count = 0;
-    for (let i = 0; i < isExcluded.length; i++) if (isExcluded[i] === 0) rows[count++] = this.#rows[i]!;
-    return rows.subarray(0, count);
-  }
-
-  /** Looks up the indexed record with this key id (hex). */
-  find(id: string): HeldRecord | undefined {
-    const position = this.#keyIds.find(id);
-    if (position < 0) return undefined;
-    const entry = this.#store.entry(this.#rows[position]!);
-    return {
-      entry,
-      index: this.#indices?.[position] ?? position,
-      version: this.key.versionDigest(entry.digest),
-    };
-  }
-}
-
-/** A record found by its key id. */
-export interface HeldRecord {
-  readonly entry: Entry;
-  /** The record's index in the dataset, in key-digest order from 0. */
-  readonly index: number;
-  /** The record's version digest under the sketch key, 16 bytes. */
-  readonly version: Uint8Array;
-}

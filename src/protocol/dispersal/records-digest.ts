@@ -2,42 +2,45 @@ import { compareBytes, concatBytes, fromHex, joinBytes, uint64 } from '../../cry
 import { hash } from '../../crypto/hashes/hash.js';
 import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
+import { DIGEST } from '../../data/records/record-store.js';
 import { runParts } from '../signing/run.js';
 
 /**
- * The differences of another bank's records from this bank's: for each key id (hex), its version digest, or
- * null if it has none.
+ * The differences of another bank's claims from this bank's: for each key id (hex), its version digest, or
+ * null if it has no claim.
  */
 export type VersionDifferences = ReadonlyMap<string, Uint8Array | null>;
 
 /** The target number of records in a bucket. */
 const BUCKET_SIZE = 32;
 
-/**
- * This bank's records grouped into buckets, as positions in its sketch items, with the bucket digests
- * computed so far.
- */
+/** This bank's sketch items grouped into buckets. */
 interface Buckets {
-  readonly positions: readonly number[][];
-  readonly digests: (Uint8Array | undefined)[];
+  /** The positions of all items, in ascending order of key id. */
+  readonly positions: Uint32Array;
+  /** The start of each bucket in `positions`, and then the end of the last. */
+  readonly starts: Uint32Array;
+  /** The digest of each bucket, 32 bytes. */
+  readonly digests: Uint8Array;
 }
 
 /**
- * Computes a collision-resistant digest of all records that a bank holds under a sketch key. A sketch alone
+ * Computes a collision-resistant digest of all claims that a bank makes under a sketch key. A sketch alone
  * does not bind them: the leader knows the sketch key, and could choose false versions whose sums equal the
  * true ones in every symbol.
  *
  * The digest also covers the run. A bank signs it with its sketch and in an inclusion request, so neither can
  * be presented beside the bank's commitment of another run.
  *
- * Records are hashed in buckets by key id. The leader computes the digest of every bank, and rehashes only
+ * Claims are hashed in buckets by key id. The leader computes the digest of every bank, and rehashes only
  * the buckets in which that bank differs from it.
  */
 export class RecordsDigest {
   readonly #bucketsByBits = new Map<number, Buckets>();
 
   /**
-   * @param items this bank's records under the sketch key
+   * @param items this bank's claims under the sketch key
    * @param ids their key ids, without duplicates
    */
   constructor(
@@ -47,7 +50,7 @@ export class RecordsDigest {
   ) {}
 
   /**
-   * Returns the record count and the digest (32 bytes) of a dataset that has these differences from this
+   * Returns the number and the digest (32 bytes) of the claims that have these differences from this
    * bank's.
    */
   of(differences: VersionDifferences = new Map()): { readonly records: number; readonly digest: Uint8Array } {
@@ -62,34 +65,44 @@ export class RecordsDigest {
       if (ids) ids.push(id);
       else changed.set(bucket, [id]);
     }
-    const { positions, digests } = this.#bucketsOf(bits);
-    const parts = positions.map((held, bucket) => {
-      const ids = changed.get(bucket);
-      if (!ids) {
-        digests[bucket] ??= digestOf(held.map((position) => this.items.table.bytes(position)));
-        return digests[bucket];
-      }
+    const { positions, starts, digests } = this.#bucketsOf(bits);
+    const parts = digests.slice();
+    for (const [bucket, ids] of changed) {
       const gone = new Set(ids.map((id) => this.ids.find(id)));
-      const kept = held.filter((position) => !gone.has(position));
+      const kept = [...positions.subarray(starts[bucket], starts[bucket + 1])].filter((position) => !gone.has(position));
       const others = ids.flatMap((id) => {
         const version = differences.get(id);
         return version ? [concatBytes(fromHex(id), version)] : [];
       });
-      return digestOf([...kept.map((position) => this.items.table.bytes(position)), ...others]);
-    });
+      const items = [...kept.map((position) => this.items.table.bytes(position)), ...others];
+      parts.set(hash('sketched-records', joinBytes(items.sort(compareBytes))), DIGEST * bucket);
+    }
     return {
       records,
-      digest: hash('sketched-records', uint64(records), joinBytes(parts), ...runParts(this.run)),
+      digest: hash('sketched-records', uint64(records), parts, ...runParts(this.run)),
     };
   }
 
   #bucketsOf(bits: number): Buckets {
     const known = this.#bucketsByBits.get(bits);
     if (known) return known;
-    const positions: number[][] = Array.from({ length: 2 ** bits }, () => []);
-    for (let position = 0; position < this.items.size; position++)
-      positions[bucketOf(this.ids.prefix(position), bits)]!.push(position);
-    const buckets = { positions, digests: new Array<Uint8Array | undefined>(positions.length) };
+    const { items, ids } = this;
+    // A counting sort puts the items into their buckets without an object for any of them.
+    const starts = new Uint32Array(2 ** bits + 1);
+    for (let position = 0; position < items.size; position++) starts[bucketOf(ids.prefix(position), bits) + 1]!++;
+    for (let bucket = 1; bucket < starts.length; bucket++) starts[bucket]! += starts[bucket - 1]!;
+    const positions = new Uint32Array(items.size);
+    const next = starts.slice();
+    for (let position = 0; position < items.size; position++)
+      positions[next[bucketOf(ids.prefix(position), bits)]!++] = position;
+    const digests = new Uint8Array(DIGEST * 2 ** bits);
+    for (let bucket = 0; bucket < 2 ** bits; bucket++) {
+      const held = positions.subarray(starts[bucket], starts[bucket + 1]).sort((a, b) => ids.compare(a, b));
+      const joined = new Uint8Array(SKETCH_ITEM_LENGTH * held.length);
+      for (let i = 0; i < held.length; i++) items.table.write(held[i]!, joined, SKETCH_ITEM_LENGTH * i);
+      digests.set(hash('sketched-records', joined), DIGEST * bucket);
+    }
+    const buckets = { positions, starts, digests };
     this.#bucketsByBits.set(bits, buckets);
     return buckets;
   }
@@ -97,6 +110,3 @@ export class RecordsDigest {
 
 /** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
 const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));
-
-const digestOf = (items: readonly Uint8Array[]): Uint8Array =>
-  hash('sketched-records', joinBytes([...items].sort(compareBytes)));

@@ -1,5 +1,7 @@
 /** The plaintext of a dispersal: the opened records with their Merkle proof, and its validation. */
 
+import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
+import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
@@ -41,7 +43,7 @@ import type { Claims } from './slice-header.js';
 
 /** A record with the data needed to recompute its leaf in the bank's data tree. */
 export interface OpenedRecord {
-  /** The record's index in the bank's dataset, in key-digest order from 0. */
+  /** The record's index among the bank's claims, in key-digest order from 0. */
   readonly index: number;
   /** The salt of the leaf, 32 bytes. */
   readonly salt: Uint8Array;
@@ -186,10 +188,18 @@ export function checkPayload(
   if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
     return { verdict: 'false-statistics' };
   const key = new SketchKey(claims.key);
-  const asClaimed = ({ keyDigest, digest }: Entry, i: number) =>
-    equalBytes(key.item(keyDigest, digest), claims.items[i]!);
+  const asClaimed = (entry: Entry, i: number) => isRecordOfItem(key, entry, claims.items[i]!);
   if (!entries.every(asClaimed)) return { verdict: 'contradicts-claims' };
   return { verdict: 'opened', entries, statistics: statistics && scalarsToStatistics(statistics.values) };
+}
+
+/**
+ * Returns whether a record is the one that a sketch item stands for. The id of a base's row is not checked, because
+ * evidence must be verifiable without the base. The version digest alone identifies the record, with its key.
+ */
+export function isRecordOfItem(key: SketchKey, { keyDigest, digest }: Entry, item: Uint8Array): boolean {
+  const from = isBaseRowId(item) ? KEY_ID_LENGTH : 0;
+  return equalBytes(key.item(keyDigest, digest).subarray(from), item.subarray(from));
 }
 
 /** Returns whether the payload has exactly the parts that the claims and the statistics mode require. */

@@ -1,3 +1,4 @@
+import { fitsBase } from '../../data/base/numbered-claims.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { addShares } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Slice } from '../../crypto/slices/slices.js';
@@ -205,7 +206,8 @@ export class SliceReconstructor {
 
   /**
    * Returns the record of each version of a row, taken from the first dealer of that version whose payload
-   * opened. The entry is null if none opened.
+   * opened. The entry is null if none opened, or if the record does not fit the base. Only Byzantine banks hold
+   * such a version, and every bank has the same base, so it counts as withheld for everybody.
    */
   versions(row: ConflictRow): (Entry | null)[] {
     const { read } = this.options;
@@ -213,7 +215,7 @@ export class SliceReconstructor {
     return row.digests.map((_, v) => {
       for (const column of dealers?.[v] ?? []) {
         const entry = this.#entryOf(read.draft.header.inputs[column]!, row);
-        if (entry) return entry;
+        if (entry) return fitsBase(this.context.own.base, read.baseRows.get(row), entry) ? entry : null;
       }
       return null;
     });

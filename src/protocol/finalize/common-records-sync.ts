@@ -1,8 +1,13 @@
-import { compareBytes, equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import type { Claims } from '../../data/base/claims.js';
+import { claimsRoot } from '../../data/base/numbered-claims.js';
+import { isReserved } from '../../data/conflict/base-version.js';
+import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
+import { isRecordOfItem } from '../dispersal/slice-payload.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { decodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { entriesRoot } from '../../data/records/records-root.js';
+import { withEntries } from '../../data/records/joined-records.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, symbolsFor, symbolsForBound } from '../../data/sketch/sketch-estimate.js';
@@ -38,11 +43,11 @@ const MAX_PAUSES = 8;
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
 /**
- * Fetches the common records, which every input holds, if the decided draft excludes this bank. At an input,
+ * Fetches the common claims, which every input makes, if the decided draft excludes this bank. At an input,
  * it serves them to excluded banks.
  *
- * The excluded bank compares its records with an input's by a rateless sketch, fetches those that it lacks,
- * drops the extra ones and checks the result against the agreed common root. Because of that check it can use
+ * The excluded bank compares its claims with an input's by a rateless sketch, fetches the records that it lacks,
+ * drops its extra claims and checks the result against the agreed common root. Because of that check it can use
  * any single input.
  *
  * The first symbols come with the draft. If they do not decode, the bank requests more. The input sends the
@@ -50,7 +55,7 @@ export const HOLDER_TIMEOUT_DELTAS = 12;
  * symbols.
  */
 export class CommonRecordsSync {
-  #entries: readonly Entry[] | null = null;
+  #common: { readonly claims: Claims; readonly root: Uint8Array } | null = null;
   #sketch: Sketch | null = null;
   /** The input that this bank currently compares with. */
   #holder = -1;
@@ -59,8 +64,10 @@ export class CommonRecordsSync {
   #requestedSymbols = 0;
   /** The number of symbol requests sent to the current holder. */
   #rounds = 0;
-  /** The common records that this bank lacks: the sketch item (hex) by key id (hex). */
-  readonly #missing = new Map<string, string>();
+  /** The common records that this bank lacks: the sketch item by key id (hex). */
+  readonly #missing = new Map<string, Uint8Array>();
+  /** The numbers of the rows that all inputs removed and this bank did not. */
+  readonly #removed: number[] = [];
   #extra: ReadonlySet<string> = new Set();
   readonly #fetched: Entry[] = [];
   #attempt = 0;
@@ -77,15 +84,15 @@ export class CommonRecordsSync {
     const { inputs, commonRoot } = read.draft.header;
     const common = context.own.common(read.newView.sketchKey, new Set(read.rows.keys()));
     if (equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot))
-      this.#entries = common.entries;
+      this.#common = common;
     // An input that has lost the records that it committed to cannot catch up, because the other inputs send
     // common records only to banks that were left out.
     else this.#gaveUp = inputs.includes(context.self);
   }
 
-  /** The common records in key-digest order, or null while this bank does not have them. */
-  get entries(): readonly Entry[] | null {
-    return this.#entries;
+  /** The common claims with their unsalted root, or null while this bank does not have them. */
+  get common(): { readonly claims: Claims; readonly root: Uint8Array } | null {
+    return this.#common;
   }
 
   /** True if no input could help, so that this bank ends the epoch without a result. */
@@ -95,7 +102,7 @@ export class CommonRecordsSync {
 
   /** Starts to catch up, or starts again with the next input after a timeout or a useless answer. */
   begin(): void {
-    if (this.#entries || this.#gaveUp) return;
+    if (this.#common || this.#gaveUp) return;
     const { inputs } = this.read.draft.header;
     if (this.#attempt >= (2 + this.#pauses) * inputs.length) {
       this.#pause();
@@ -107,6 +114,7 @@ export class CommonRecordsSync {
     this.#decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
     this.#missing.clear();
     this.#fetched.length = 0;
+    this.#removed.length = 0;
     this.#extra = new Set();
     this.#rounds = 0;
     this.context.outbox.timer(HOLDER_TIMER, HOLDER_TIMEOUT_DELTAS * manifest.parameters.delta);
@@ -123,7 +131,7 @@ export class CommonRecordsSync {
    */
   onCommon(from: number, message: MessageOf<'common-sketch'>): void {
     const decoder = this.#decoder;
-    if (this.#entries || from !== this.#holder || !decoder || decoder.complete) return;
+    if (this.#common || from !== this.#holder || !decoder || decoder.complete) return;
     if (message.from !== decoder.received || this.#missing.size > 0) return;
     try {
       if (message.listed) {
@@ -154,19 +162,24 @@ export class CommonRecordsSync {
   /** Continues once it is known which items this bank has in addition to the common records, and which it lacks. */
   #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): void {
     this.#extra = new Set(extra.map((item) => toHex(item.subarray(0, 8))));
-    for (const item of missing) this.#missing.set(toHex(item.subarray(0, 8)), toHex(item));
+    const { key } = this.#sketch!.items;
+    for (const item of missing) {
+      const removed = isReserved(item, item.subarray(KEY_ID_LENGTH)) ? key.baseRowNumber(item) : null;
+      if (removed === null) this.#missing.set(toHex(item.subarray(0, KEY_ID_LENGTH)), item);
+      else this.#removed.push(removed);
+    }
     if (this.#missing.size === 0) this.#finish();
     else this.#requestRecords();
   }
 
   /** Stores the fetched records that match a missing item. */
   onRecords({ records }: MessageOf<'records'>): void {
-    if (this.#entries || this.#missing.size === 0) return;
+    if (this.#common || this.#missing.size === 0) return;
     const { key } = this.context.own.keyed(this.read.newView.sketchKey);
     for (const { id, record } of records) {
       const wanted = this.#missing.get(toHex(id));
-      const entry = wanted === undefined ? null : decodeWireRecord(this.context.manifest, record);
-      if (!entry || toHex(key.item(entry.keyDigest, entry.digest)) !== wanted) continue;
+      const entry = wanted && decodeWireRecord(this.context.manifest, record);
+      if (!entry || !isRecordOfItem(key, entry, wanted)) continue;
       this.#missing.delete(toHex(id));
       this.#fetched.push(entry);
     }
@@ -180,7 +193,7 @@ export class CommonRecordsSync {
   onCompare(bank: number, message: MessageOf<'common-sketch-request'>): boolean {
     const { self, sender, chain } = this.context;
     const { inputs } = this.read.draft.header;
-    if (!inputs.includes(self) || !this.#entries) return true;
+    if (!inputs.includes(self) || !this.#common) return true;
     if (inputs.includes(bank) || !equalBytes(message.value, this.value)) return true;
     if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature))
       return false;
@@ -270,18 +283,19 @@ export class CommonRecordsSync {
   #finish(): void {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.read.newView.sketchKey);
-    const mine = keyed.entries.filter((_, i) => {
-      const id = keyed.ids[i]!;
-      return !this.read.rows.has(id) && !this.#extra.has(id);
-    });
-    const entries = [...mine, ...this.#fetched].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-    const root = entriesRoot(entries);
+    const mine = keyed.without([...this.read.rows.keys(), ...this.#extra]);
+    const claims = {
+      base: own.base,
+      records: withEntries(mine.records, this.#fetched),
+      removed: Uint32Array.from([...mine.removed, ...this.#removed]).sort(),
+    };
+    const root = claimsRoot(claims);
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#tryNextHolder();
       return;
     }
-    this.#entries = entries;
+    this.#common = { claims, root };
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
   }
 }

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import { decodeWireRecord, encodeWireRecord } from '../../data/oprf/wire-record.js';
+import { decodeWireRecord, encodeWireRecord, oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { DecodedDraft } from '../proposal/decoded-draft.js';
@@ -21,6 +21,18 @@ interface SettledVersion {
   readonly servers: readonly number[];
 }
 
+/** A record to send, with its key id. */
+interface ServedRecord {
+  readonly id: Uint8Array;
+  readonly entry: Entry;
+}
+
+/** The number of records that a bank may request from this one, and their bytes on the wire. */
+interface Entitlement {
+  readonly count: number;
+  readonly bytes: number;
+}
+
 /**
  * Exchanges the winning records of settled keys after the decision. One holder pushes each record to an input
  * that lacks it, and the input fetches it from other holders if it does not arrive. A bank that the draft
@@ -38,8 +50,8 @@ export class RecordExchange {
   /** The records that this bank serves, by key id (hex). */
   readonly #served = new Map<string, SettledVersion & { readonly entry: Entry }>();
   #attempt = 0;
-  /** The cached list of all records that each bank may request from this one. */
-  readonly #entitlements = new Map<number, readonly Entry[]>();
+  /** The cached entitlement of each bank. */
+  readonly #entitlements = new Map<number, Entitlement>();
 
   constructor(
     private readonly context: EpochContext,
@@ -81,7 +93,7 @@ export class RecordExchange {
       const mine = lacked.filter(({ servers }) => nextAfter(to, servers) === self);
       for (let i = 0; i < mine.length; i += MAX_FETCH) {
         const part = mine.slice(i, i + MAX_FETCH);
-        const entries = part.map(({ entry }) => entry);
+        const entries = part.map(({ row, entry }) => ({ id: row.id, entry }));
         if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
         wal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
@@ -123,7 +135,10 @@ export class RecordExchange {
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
     if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
-    const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
+    const entitled = message.ids.flatMap((id) => {
+      const entry = this.#recordFor(from, toHex(id));
+      return entry ? [{ id, entry }] : [];
+    });
     if (entitled.length === 0) return true;
     if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;
     // The signed request justifies the disclosure, so it is logged before the records leave the bank.
@@ -139,7 +154,7 @@ export class RecordExchange {
       const entry =
         !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
-      const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
+      const item = toHex(id) + toHex(this.#keyed.key.versionDigest(entry.digest));
       if (!this.#missing.delete(item)) continue;
       this.#known.set(item, entry);
       if (this.complete) this.context.outbox.timer(FETCH_TIMER, null);
@@ -151,14 +166,14 @@ export class RecordExchange {
   }
 
   /** Sends at most {@link MAX_FETCH} records to a bank, and reports each disclosure to the host. */
-  #send(to: number, entries: readonly Entry[]): void {
+  #send(to: number, entries: readonly ServedRecord[]): void {
     const { sender, outbox, chain } = this.context;
     let records: { id: Uint8Array; record: Uint8Array }[] = [];
     let size = 0;
-    for (const [i, entry] of entries.entries()) {
+    for (const [i, { id, entry }] of entries.entries()) {
       const { keyDigest } = entry;
       const bytes = encodeWireRecord(entry);
-      records.push({ id: this.#keyed.key.keyId(keyDigest), record: bytes });
+      records.push({ id, record: bytes });
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
@@ -187,31 +202,35 @@ export class RecordExchange {
    * it asks again. Every requested id counts too, even one without a record, because the whole request is
    * logged.
    */
-  #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
+  #chargeRateLimit(from: number, ids: number, entitled: readonly ServedRecord[]): boolean {
     const { rateLimiter, chain } = this.context;
     const due = this.#entitlementOf(from);
-    const asked = { amount: ids, burst: MAX_FETCH + due.length, refill: due.length };
-    const given = { amount: sizeOf(entitled), burst: sizeOf(due), refill: sizeOf(due) };
+    const asked = { amount: ids, burst: MAX_FETCH + due.count, refill: due.count };
+    const given = { amount: sizeOf(entitled), burst: due.bytes, refill: due.bytes };
     return (
       rateLimiter.take({ to: from, resource: `keys/${chain.epoch}`, ...asked }) &&
       rateLimiter.take({ to: from, resource: `records/${chain.epoch}`, ...given })
     );
   }
 
-  #entitlementOf(bank: number): readonly Entry[] {
-    if (!this.#entitlements.has(bank)) {
-      const ids = this.read.draft.header.inputs.includes(bank) ? [...this.#served.keys()] : this.#keyed.ids;
-      this.#entitlements.set(
-        bank,
-        ids.flatMap((id) => this.#recordFor(bank, id) ?? []),
-      );
+  #entitlementOf(bank: number): Entitlement {
+    const known = this.#entitlements.get(bank);
+    if (known) return known;
+    const { own, manifest } = this.context;
+    const served = [...this.#served].flatMap(([id, each]) => (this.#recordFor(bank, id) ? [each] : []));
+    const entitlement = { count: served.length, bytes: sizeOf(served) };
+    if (!this.read.draft.header.inputs.includes(bank)) {
+      const { store, rows } = own.common(this.read.newView.sketchKey, new Set(this.read.rows.keys())).claims.records;
+      entitlement.count += rows.length;
+      for (const row of rows) entitlement.bytes += store.bytes(row).length + oprfElementBytes(manifest);
     }
-    return this.#entitlements.get(bank)!;
+    this.#entitlements.set(bank, entitlement);
+    return entitlement;
   }
 }
 
-const sizeOf = (entries: readonly Entry[]): number =>
-  entries.reduce((sum, { bytes, oprfElements }) => sum + bytes.length + (oprfElements?.length ?? 0), 0);
+const sizeOf = (records: readonly { readonly entry: Entry }[]): number =>
+  records.reduce((sum, { entry }) => sum + entry.bytes.length + (entry.oprfElements?.length ?? 0), 0);
 
 /**
  * Returns the first of the ascending `holders` after `bank`, wrapping around at the end. This spreads the
@@ -226,7 +245,7 @@ function settledVersionsOf({ table, plan, draft }: DecodedDraft): SettledVersion
   const banksAt = (columns: readonly number[]): number[] => columns.map((column) => inputs[column]!);
   return table.rows.flatMap((row) => {
     const version = row.classification.winner;
-    // A closed row has no digest, and its record is neither requested nor served.
+    // A closed row and the base's version have no digest. Their records are neither requested nor served.
     if (!version || !row.digests[version - 1]) return [];
     const serving = plan.servers.get(row);
     const servers = serving ? banksAt(serving) : inputs.filter((_, i) => row.column[i] === version);

@@ -1,3 +1,5 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Base } from '../../data/base/base.js';
 import {
   type Codec,
   encode,
@@ -19,7 +21,7 @@ import { withRun } from '../signing/run.js';
 import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
-/** A bank's commitment to its dataset. The bank makes at most one for each epoch and run. */
+/** A bank's commitment to its claims against the base. The bank makes at most one for each epoch and run. */
 export interface Commitment {
   /** The index of the bank. */
   readonly bank: number;
@@ -27,9 +29,11 @@ export interface Commitment {
   readonly epoch: number;
   /** The run that the records are for. It is omitted for run 0. */
   readonly run?: number;
-  /** The Merkle root (RFC 6962) over the bank's salted records, 32 bytes. */
+  /** The root of the base that the claims are against, 32 bytes. */
+  readonly base: Uint8Array;
+  /** The Merkle root (RFC 6962) over the bank's salted claims, 32 bytes. */
   readonly dataRoot: Uint8Array;
-  /** The number of records. */
+  /** The number of claims: records and removals. */
   readonly records: number;
   /**
    * The Pedersen vector commitment to the bank's column statistics: a compressed Baby Jubjub point, 32 bytes.
@@ -53,6 +57,7 @@ export interface SignedCommitment extends Commitment {
 const fields = {
   bank: u16,
   epoch: varint,
+  base: fixed(32, 'base root'),
   dataRoot: fixed(32, 'data root'),
   records: varint,
   statistics: fixed(32, 'statistics'),
@@ -97,6 +102,10 @@ export function commitmentStatement(commitment: Commitment): Statement {
   const body = encode(commitmentCodec, commitment);
   return { type: 'commitment', epoch: commitment.epoch, slot: null, body };
 }
+
+/** Whether a commitment is for this epoch and states its claims against this base. */
+export const isCommitmentFor = (commitment: Commitment, epoch: number, base: Base): boolean =>
+  commitment.epoch === epoch && equalBytes(commitment.base, base.summary.root);
 
 /** Whether the commitment is signed by its bank. */
 export function verifyCommitment(manifest: Manifest, suite: Suite, commitment: SignedCommitment): boolean {

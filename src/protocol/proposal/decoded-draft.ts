@@ -1,4 +1,9 @@
-import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { Base, BaseRow } from '../../data/base/base.js';
+import { baseRowOf } from '../../data/base/numbered-claims.js';
+import { claimIn, isBaseRowId } from '../../data/conflict/base-version.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
+import { keyDigest } from '../../data/records/record.js';
+import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
@@ -30,26 +35,29 @@ export interface DecodedDraft {
   readonly table: ConflictTable;
   /** The rows of the table by key id in hex. */
   readonly rows: ReadonlyMap<string, ConflictRow>;
+  /** The base's row for each row of the table whose key the base has. */
+  readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
   readonly plan: DisclosurePlan;
   /** The indices of the banks that deal under the draft, ascending. If statistics are on, all inputs deal. */
   readonly dealers: readonly number[];
 }
 
 /**
- * Decodes a draft. Returns null if it is malformed.
+ * Decodes a draft. Returns null if it is malformed, or if its table names a row that the base lacks.
  * @param newView the verified VRF proofs of the draft's view
  */
 export function decodeDraft(
-  context: EpochContext,
+  context: Pick<EpochContext, 'manifest' | 'chain'> & { readonly own: Pick<EpochContext['own'], 'base'> },
   draft: DraftProposal,
   newView: VerifiedNewView,
 ): DecodedDraft | null {
-  const { manifest, chain } = context;
+  const { manifest, chain, own } = context;
   const { inputs, includedByRequest: included } = draft.header;
   if (included.some((bank) => !inputs.includes(bank))) return null;
   const rule = tableRule(manifest, chain, draft.header);
   const table = decodeTable(manifest, draft, rule);
-  if (!table) return null;
+  const baseRows = table && baseRowsOf(own.base, new SketchKey(newView.sketchKey), table);
+  if (!table || !baseRows) return null;
   const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
   const dealing = new Set<number>();
   if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
@@ -61,6 +69,7 @@ export function decodeDraft(
     newView,
     table,
     rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
+    baseRows,
     plan,
     dealers: [...dealing].sort((a, b) => a - b),
   };
@@ -69,6 +78,17 @@ export function decodeDraft(
 function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule): ConflictTable | null {
   const codec = conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest));
   return unlessRefused(() => decode(codec, draft.table));
+}
+
+function baseRowsOf(base: Base, key: SketchKey, { rows }: ConflictTable): Map<ConflictRow, BaseRow> | null {
+  const baseRows = new Map<ConflictRow, BaseRow>();
+  for (const row of rows) {
+    if (!isBaseRowId(row.id)) continue;
+    const baseRow = baseRowOf(base, key, row.id);
+    if (!baseRow) return null;
+    baseRows.set(row, baseRow);
+  }
+  return baseRows;
 }
 
 /**
@@ -98,7 +118,11 @@ export function overridesUnder(
 ): Pick<ReconcileRequest, 'overrides'> {
   const { key } = own.keyed(newView.sketchKey);
   const placed = overrideSetIn(draft)?.overrides.flatMap((override) => {
-    const row = rows.get(toHex(key.keyId(readOverride(manifest.schema, override).keyDigest)));
+    const { keyDigest: digest, values } = readOverride(manifest.schema, override);
+    const baseRow = own.base.find(keyDigest(manifest.schema, values.map((value) => value ?? null)));
+    // Under the `private` profile, an override with a wrong OPRF element names no key.
+    if (baseRow && !equalBytes(baseRow.keyDigest, digest)) return [];
+    const row = rows.get(toHex(baseRow ? key.baseRowId(baseRow.number) : key.keyId(digest)));
     return row ? [[row, override] as const] : [];
   });
   return placed ? { overrides: new Map(placed) } : {};
@@ -106,8 +130,5 @@ export function overridesUnder(
 
 /** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
 export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
-  for (const row of rows) {
-    const version = row.column[place]!;
-    if (version > 0 && row.digests[version - 1] === null) yield row;
-  }
+  for (const row of rows) if (claimIn(row, row.column[place]!) === 'hidden') yield row;
 }

@@ -1,3 +1,4 @@
+import { claimIn } from '../../data/conflict/base-version.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { restoreTable } from '../../data/conflict/abridged.js';
@@ -10,7 +11,7 @@ import { runOf } from '../signing/run.js';
 import { LAST_DRAFT_INDEX } from '../signing/slot.js';
 import type { DraftMessage } from '../wire/messages.js';
 import type { NonAttester } from './attestations.js';
-import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
+import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
 import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from './decoded-draft.js';
 import {
   classRule,
@@ -77,7 +78,7 @@ export function checkDraft(
   if (!matchesHeader(draft)) return 'header-mismatch';
   if (draft.commitments.some((input) => runOf(input) !== runOf(header))) return 'mixed-runs';
   for (const input of draft.commitments) {
-    if (input.epoch !== chain.epoch || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
+    if (!isCommitmentFor(input, chain.epoch, own.base) || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
@@ -92,7 +93,7 @@ export function checkDraft(
   // A draft cannot describe a record whose key id collides with another. If all inputs had that record, it
   // would be missing from the result.
   if (keyed.colliding.length > 0 && !header.includedByRequest.includes(self)) return 'ids-collide';
-  if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null))
+  if (checkColumn(decoded.table, column, (id) => keyed.holding(id)))
     return 'column-wrong';
   const common = own.common(newView.sketchKey, new Set(decoded.rows.keys()));
   const salt = draftSalt(draft.saltProof);
@@ -121,8 +122,8 @@ export function matchesSignedColumn(
   const place = decoded.draft.header.inputs.indexOf(nonAttester.bank);
   const held = new Map<string, Uint8Array>();
   for (const row of decoded.table.rows) {
-    const digest = row.digests[row.column[place]! - 1];
-    if (digest) held.set(toHex(row.id), digest);
+    const claim = claimIn(row, row.column[place]!);
+    if (claim && claim !== 'hidden') held.set(toHex(row.id), claim);
   }
   let from = 0;
   for (const row of rowsWithHiddenVersion(decoded.table.rows, place)) {

@@ -54,11 +54,10 @@ export interface DraftHeader {
    */
   readonly includedByRequest: readonly number[];
   /**
-   * The salted Merkle root over the digests of the common records, those that all inputs hold alike, in
-   * key-digest order.
+   * The salted `claimsRoot` of the common claims: the records and removals that all inputs claim alike.
    */
   readonly commonRoot: Uint8Array;
-  /** The number of common records. */
+  /** The number of common claims. */
   readonly commonRecords: number;
   /** The salted digest of the encoded conflict table. */
   readonly table: Uint8Array;
@@ -194,16 +193,17 @@ export function resultSalt(saltProof: Uint8Array): Uint8Array {
 
 /**
  * Derives the salt of the result root under the `private` profile. Leaves commit to plain values, so the salt
- * must depend on the OPRF outputs of all records in the result. Otherwise a bank with the draft, and with the
+ * must depend on the OPRF outputs of all records that the epoch adds. Otherwise a bank with the draft, and with the
  * keys' OPRF outputs from earlier epochs, could test values against the root.
+ * @param commonRoot the unsalted root of the common claims
  */
 export function oprfResultSalt(
   saltProof: Uint8Array,
-  common: readonly Entry[],
+  commonRoot: Uint8Array,
   versions: Iterable<readonly (Entry | null)[]>,
 ): Uint8Array {
-  const digests = [...common, ...[...versions].flat()].flatMap((entry) => (entry ? [entry.digest] : []));
-  return hash('draft-salt', saltProof, utf8('result'), joinBytes(digests));
+  const digests = [...versions].flat().flatMap((entry) => (entry ? [entry.digest] : []));
+  return hash('draft-salt', saltProof, utf8('result'), commonRoot, joinBytes(digests));
 }
 
 /** Returns the digest of the encoded conflict table for a draft header. */

@@ -11,6 +11,7 @@
  * Byzantine banks that withhold their requests together cost a view at most two drafts.
  */
 
+import { claimIn } from '../../data/conflict/base-version.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type ConflictRow, KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
@@ -34,7 +35,7 @@ import { runOf } from '../signing/run.js';
 import { compareSlots } from '../signing/slot.js';
 import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
 import { inclusionRequestStatement } from '../wire/statements.js';
-import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
+import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
 import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
 import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from './draft.js';
 import { isValidOffer } from './overrides.js';
@@ -175,7 +176,7 @@ export class InclusionTracker {
     const { manifest, suite, chain, own } = this.context;
     const { commitment, signature } = request;
     const { bank } = commitment;
-    if (commitment.epoch !== chain.epoch || request.epoch !== chain.epoch) return false;
+    if (!isCommitmentFor(commitment, chain.epoch, own.base) || request.epoch !== chain.epoch) return false;
     if (runOf(commitment) !== own.run) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
@@ -200,9 +201,9 @@ export class InclusionTracker {
  * carries its first symbols.
  */
 export function commonSketch(context: EpochContext, decoded: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
-  const { own } = context;
-  const { entries } = own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys()));
-  return new Sketch(SketchItems.fromRecords(own.keyed(decoded.newView.sketchKey).key, entries));
+  const { sketchKey } = decoded.newView;
+  const { claims } = context.own.common(sketchKey, new Set(decoded.rows.keys()));
+  return new Sketch(SketchItems.fromClaims(context.own.keyed(sketchKey).key, claims));
 }
 
 /**
@@ -215,14 +216,14 @@ function symbolLimit(manifest: Manifest): number {
 }
 
 /**
- * Returns two fields of an inclusion request: the digest of all the bank's records, and the bank's versions
- * of the keys in the conflict table.
+ * Returns two fields of an inclusion request: the digest of all the bank's claims, and its claims
+ * on the keys in the conflict table.
  */
 export function recordsIn(own: OwnData, decoded: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
   const keyed = own.keyed(decoded.newView.sketchKey);
   const rows = [...decoded.rows].flatMap(([id, row]) => {
-    const held = keyed.find(id);
-    return held ? [concatBytes(row.id, held.version)] : [];
+    const claim = keyed.claim(id);
+    return claim ? [concatBytes(row.id, claim)] : [];
   });
   return { records: keyed.digest.of().digest, rows };
 }
@@ -265,7 +266,7 @@ export function makeInclusionRequest(
  * null if it is malformed.
  *
  * A request is well-formed if its rows and symbols give all differences from the common records, with at most
- * {@link differenceLimit} outside the conflict table, one version for each key, and no more records than the
+ * {@link differenceLimit} outside the conflict table, one version for each key, no row that the base lacks, and no more records than the
  * commitment states (fewer if key ids collide). All banks that hold the common records reach the same
  * verdict.
  *
@@ -291,7 +292,8 @@ export function decodeInclusionRequest(
     const id = toHex(item.subarray(0, 8));
     // If the sender holds another version of a common record, it must lack the common version, so the key is
     // already among the differences. Otherwise the sender would hold two versions of one key.
-    if (decoded.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
+    if (decoded.rows.has(id) || seen.has(id) || (keyed.claim(id) && !differences.has(id))) return null;
+    if (!keyed.isWellFormed(item)) return null;
     seen.add(id);
     differences.set(id, item.subarray(8));
   }
@@ -301,7 +303,7 @@ export function decodeInclusionRequest(
   // sends more symbols than would decode both datasets entirely.
   if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords))
     return null;
-  // Keys in the conflict table are not common records, so the sender lacks those that it does not list.
+  // Keys in the conflict table are not common records, so the sender has no claim on those that it does not list.
   for (const [id, version] of differencesInRows(context, decoded, listed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;
 }
@@ -346,8 +348,8 @@ export function matchesInclusionRequest(
 }
 
 /**
- * Returns the differences, within the conflict table, between this bank and one that holds exactly `held`
- * (versions by key id in hex).
+ * Returns the differences, within the conflict table, between this bank and one whose claims there are exactly `held`
+ * (version digests by key id in hex).
  */
 export function differencesInRows(
   { own }: EpochContext,
@@ -358,7 +360,7 @@ export function differencesInRows(
   const differences = new Map<string, Uint8Array | null>();
   for (const id of decoded.rows.keys()) {
     const version = held.get(id) ?? null;
-    const mine = keyed.find(id)?.version ?? null;
+    const mine = keyed.claim(id);
     const alike = mine === null ? version === null : version !== null && equalBytes(mine, version);
     if (!alike) differences.set(id, version);
   }
@@ -399,9 +401,10 @@ function columnOf(
   const hidden = new Map<string, ConflictRow>();
   for (const [id, row] of decoded.rows) {
     const version = row.column[place]!;
-    if (version === 0) continue;
-    const digest =
-      row.digests[version - 1] ?? (row.column[mine] === version ? keyed.find(id)?.version : undefined);
+    const claim = claimIn(row, version);
+    if (claim === null) continue;
+    const ownVersion = row.column[mine] === version ? keyed.claim(id) : null;
+    const digest = claim === 'hidden' ? ownVersion : claim;
     const included = named.get(id);
     if (digest) known.push(concatBytes(row.id, digest));
     else if (included && mayBeVersion(row, version, included.subarray(8))) known.push(included);

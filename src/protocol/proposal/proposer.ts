@@ -1,3 +1,4 @@
+import { tableSize } from '../../data/base/claims.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { abridgeTable } from '../../data/conflict/abridged.js';
 import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
@@ -17,7 +18,7 @@ import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages
 import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
 import { AttestationTally, type EpochConsensus, verifyAttestations } from './attestations.js';
 import type { Attester } from './attester.js';
-import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
+import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
 import {
   agreedValue,
   classRule,
@@ -142,9 +143,9 @@ export class Proposer {
 
   /** Handles a bank's commitment with the first part of its sketch. Returns false if it is invalid. */
   onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
-    const { manifest, suite, chain } = this.context;
+    const { manifest, suite, chain, own } = this.context;
     const { commitment, sketch } = message;
-    if (commitment.bank !== from || commitment.epoch !== chain.epoch || sketch.part !== 0) return false;
+    if (commitment.bank !== from || !isCommitmentFor(commitment, chain.epoch, own.base) || sketch.part !== 0) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;
@@ -384,7 +385,7 @@ class DraftBuilder {
    */
   withoutOutliers(decoded: readonly number[]): readonly number[] {
     const { manifest, own, initialSymbols } = this.context;
-    const cap = Math.max(initialSymbols, own.dataset.size / 2) * 2 ** Math.min(this.newView.view, 30);
+    const cap = Math.max(initialSymbols, tableSize(own.claims) / 2) * 2 ** Math.min(this.newView.view, 30);
     let inputs = decoded;
     while (inputs.length > 1) {
       const { others, most } = this.collector.withoutMostDifferent(inputs);

@@ -6,6 +6,8 @@
  * both sides compute, and the leader must reveal its own symbols to get more.
  */
 
+import type { Base } from '../../data/base/base.js';
+import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
@@ -26,7 +28,7 @@ import {
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { leaderOf } from '../config/chain.js';
 import type { EpochContext } from '../context.js';
-import type { KeyedRecords } from '../dispersal/own-data.js';
+import type { KeyedClaims } from '../dispersal/keyed-claims.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
 import { runOf } from '../signing/run.js';
 import type { MessageOf, SketchPart } from '../wire/messages.js';
@@ -39,12 +41,13 @@ import { differenceLimit } from './draft.js';
 import type { VerifiedNewView } from './new-view.js';
 
 /**
- * Returns the most symbols that may accompany a commitment to `records` records. The leader has revealed
+ * Returns the most symbols that may accompany a commitment to so many claims. The leader has revealed
  * nothing of its own yet, and may have inflated the difference in the previous epoch to get more symbols now.
- * So these symbols must decode only a small part of the dataset.
+ * So these symbols must decode only a small part of the bank's table, which has at most as many
+ * records as the base and the claims together.
  */
-const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
-  Math.max(initial, Math.floor(records / 4));
+const maxFirstSymbols = (base: Base, claims: number, initial = FIRST_SYMBOLS): number =>
+  Math.max(initial, Math.floor((base.summary.rows + claims) / 4));
 
 /**
  * Returns the number of symbols to send with this bank's commitment. They cover this bank's differences from
@@ -60,11 +63,14 @@ function firstSymbols(
   const leaderColumn = inputs.indexOf(leader);
   if (!lastAgreed || ownColumn < 0 || leaderColumn < 0) return initialSymbols;
   const items = inputs.map(() => 0);
-  for (const { column } of lastAgreed.table.rows)
-    for (const [place, version] of column.entries())
-      if (version !== column[leaderColumn]) items[place]! += version && column[leaderColumn] ? 2 : 1;
+  for (const row of lastAgreed.table.rows) {
+    const leaderVersion = row.column[leaderColumn]!;
+    const itemsOf = (version: number): number => (claimIn(row, version) === null ? 0 : 1);
+    for (const [place, version] of row.column.entries())
+      if (version !== leaderVersion) items[place]! += itemsOf(version) + itemsOf(leaderVersion);
+  }
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  const limit = maxFirstSymbols(own.dataset.size, initialSymbols);
+  const limit = maxFirstSymbols(own.base, own.claimCount, initialSymbols);
   return Math.min(
     symbolsForRepeat(Math.max(items[ownColumn]!, median)),
     limit,
@@ -258,7 +264,7 @@ export class SketchResponder {
         suspected: 'asked for symbols of a difference that is larger than any that is drafted',
       };
     this.#further += count;
-    const sendsList = shouldSendList(this.#further, this.context.own.dataset.size);
+    const sendsList = shouldSendList(this.#further, this.context.own.claimCount);
     if (sendsList) this.#parts = MAX_PARTS;
     const response = makeSketchPart(this.context, this.newView, part, this.#sent, sendsList ? 'list' : count);
     this.#sent += count;
@@ -298,9 +304,9 @@ export class LeaderSketchAudit {
       const place = inputs.indexOf(bank);
       if (own < 0 || place < 0 || runOf(draft.header) !== this.#run) continue;
       // Two banks that are listed with the same hidden version may still hold different ones.
-      const limit = table.rows.filter(({ column, digests }) => {
-        const version = column[own]!;
-        return version !== column[place] || (version > 0 && !digests[version - 1]);
+      const limit = table.rows.filter((row) => {
+        const version = row.column[own]!;
+        return version !== row.column[place] || claimIn(row, version) === 'hidden';
       }).length;
       if (keys > limit)
         outbox.output({
@@ -332,8 +338,8 @@ interface BankSketch {
   /** Whether the last part was already outstanding when the leader's timer last fired. */
   overdue: boolean;
   /**
-   * The differences from the leader's records by key id in hex: the bank's version, or null if it lacks the
-   * key. Null until decoded.
+   * The differences from the leader's claims by key id in hex: the bank's claim, or null if it has
+   * none. Null until decoded.
    */
   differences: VersionDifferences | null;
 }
@@ -362,7 +368,7 @@ export class SketchCollector {
 
   constructor(
     private readonly self: number,
-    private readonly own: KeyedRecords,
+    private readonly own: KeyedClaims,
     private readonly maxDifferences: number,
   ) {}
 
@@ -444,7 +450,7 @@ export class SketchCollector {
     if (decoder.complete) return this.#found(bank, entry, decoder);
     // The leader must reveal as many symbols as it received, so without this bound the sender could choose
     // how many it reveals.
-    const limit = maxFirstSymbols(entry.commitment.records);
+    const limit = maxFirstSymbols(this.own.claims.base, entry.commitment.records);
     if (entry.parts === 0 && decoder.received > limit) return this.#giveUp(bank);
     const observed = observedDifference(decoder);
     const count = furtherSymbols(observed, this.maxDifferences);
@@ -472,6 +478,7 @@ export class SketchCollector {
     const differences = differencesOf(items);
     if (!differences) return this.#giveUp(bank);
     if (differences.size > this.maxDifferences) return this.#tooDifferent(bank, differences.size);
+    if (!items.remoteOnly.every((item) => this.own.isWellFormed(item))) return this.#giveUp(bank);
     // If the bank does not attest, its column is checked against this digest. With a wrong digest no bank
     // could vote for the draft.
     const { records } = entry.sketch!;
@@ -535,7 +542,7 @@ export class SketchCollector {
   }
 
   /**
-   * Builds the conflict table of these inputs, which must all be decoded. A bank has the leader's version of
+   * Builds the conflict table of these inputs, which must all be decoded. A bank has the leader's claim on
    * every key that is not among its differences.
    */
   table(inputs: readonly number[], rule: TableRule): ConflictTable {
@@ -543,12 +550,13 @@ export class SketchCollector {
     for (const bank of inputs) for (const id of this.#sketches.get(bank)!.differences!.keys()) ids.add(id);
     const holdings: [Uint8Array, Holdings][] = [];
     for (const id of ids) {
-      const own = this.own.find(id)?.version ?? null;
+      const own = this.own.claim(id);
+      const bytes = fromHex(id);
       const held = inputs.map((bank) => {
         const difference = this.#sketches.get(bank)!.differences!.get(id);
-        return difference === undefined ? own : difference;
+        return holdingOf(bytes, difference === undefined ? own : difference);
       });
-      holdings.push([fromHex(id), held]);
+      holdings.push([bytes, held]);
     }
     return buildConflictTable(inputs.length, holdings, rule);
   }

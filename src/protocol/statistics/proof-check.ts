@@ -1,3 +1,4 @@
+import { baseEntry } from '../../data/base/numbered-claims.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -49,7 +50,7 @@ export interface ProofCheckContext {
  * the statistics of the common records are the bank's own statistics minus those of its other records.
  */
 export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: number): ProofCheckContext {
-  const { schema } = own.dataset;
+  const { schema } = own.claims.records;
   const rows = ownRows(own, read, self);
   const colliding = own
     .keyed(read.newView.sketchKey)
@@ -146,10 +147,13 @@ export function proofStatuses(
       commitments.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
     return commitments.get(entry)!;
   };
+  const baseEntries = new Map([...read.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]));
+  const recordOf = ({ row, version }: HeldRow): Entry | null | undefined =>
+    version === row.baseVersion ? baseEntries.get(row) : versions.get(row)?.[version - 1];
   const stateOf = (signedDigest: Uint8Array | undefined, named: readonly HeldRow[]): ProofStatus['state'] => {
     if (!due) return 'not-asked';
     if (!signedDigest) return 'unproven';
-    const entries = named.flatMap(({ row, version }) => versions.get(row)?.[version - 1] ?? []);
+    const entries = named.flatMap((held) => recordOf(held) ?? []);
     if (entries.length < named.length) return 'unopened-rows';
     // A Byzantine bank's record may contain a number that is too large for a row commitment.
     const digest = unlessRefused(() => namedRowsDigest(entries.map(commitmentOf)));

@@ -1,4 +1,5 @@
-import { joinBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { claimIn } from '../../data/conflict/base-version.js';
+import { joinBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
@@ -20,8 +21,8 @@ export interface HeldRow {
   /** The number of the bank's version, from 1. */
   readonly version: number;
   /**
-   * True if the table shows the digest of that version. Such a row is called "named", and all banks get its
-   * record after the decision.
+   * True if the table shows the digest of that version, or if it is the base's. Such a row is called "named", and
+   * all banks have its record after the decision.
    */
   readonly named: boolean;
 }
@@ -31,7 +32,7 @@ export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRo
   const column = draft.header.inputs.indexOf(bank);
   return table.rows.flatMap((row) => {
     const version = row.column[column];
-    return version ? [{ row, version, named: Boolean(row.digests[version - 1]) }] : [];
+    return version ? [{ row, version, named: claimIn(row, version) !== 'hidden' }] : [];
   });
 }
 
@@ -90,10 +91,10 @@ export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): Proo
 
 /** Returns this bank's rows, with their secret values and salts, under a draft that it has checked. */
 export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & ProofRow)[] {
-  const { schema } = own.dataset;
+  const { schema } = own.claims.records;
   const keyed = own.keyed(read.newView.sketchKey);
   return rowsHeldBy(read, self).flatMap((held) => {
-    const entry = keyed.find(toHex(held.row.id))?.entry;
+    const entry = keyed.heldRecord(held.row.id);
     if (!entry) return []; // Impossible if the draft's column for this bank is correct.
     const { salt, values } = namedRow(schema, read, entry);
     return { ...held, values, salt: held.named ? salt : own.entropy('proof', salt) };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import * as merkle from '../../../src/crypto/merkle/merkle.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { entriesRoot, recordsRoot } from '../../../src/data/records/records-root.js';
+import { recordsRoot } from '../../../src/data/records/records-root.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const schema = defineSchema({
@@ -20,7 +20,7 @@ const datasetOf = (length: number) =>
   );
 
 /** Computes the root as docs/reference/protocol.md specifies it. */
-function specified(entries: Parameters<typeof entriesRoot>[0]): Uint8Array {
+function specified(entries: readonly { keyDigest: Uint8Array; digest: Uint8Array }[]): Uint8Array {
   let count = 1;
   while (entries.length > 8 * count) count *= 2;
   const buckets = Array.from({ length: count }, (): Uint8Array[] => []);
@@ -72,6 +72,7 @@ it.each([4095, 4096, 20_000])(
   (length) => {
     const digests = Array.from({ length }, (_, i) => joinBytes([new Uint8Array(24), uint64(i)]));
     const entries = digests.map((digest) => ({ keyDigest: digest, digest }));
-    expect(entriesRoot(entries)).toEqual(specified(entries));
+    const block = { first: 0, keyDigests: joinBytes(digests), digests: joinBytes(digests) };
+    expect(recordsRoot({ digestsAround: () => block }, Uint32Array.from(digests.keys()))).toEqual(specified(entries));
   },
 );

@@ -50,7 +50,7 @@ describe('records chosen to cancel under a known key', () => {
     under.itemLanes(pair.keyDigest, pair.digest, lanes, 0);
     under.hashItem(lanes, 0, itemHash);
     const cursors = new Cursors(1);
-    cursors.start(0, itemHash, 0);
+    cursors.start(0, itemHash);
     cursors.advance(0);
     if (cursors.next[0]! < AIM) return null;
     return [...lanes, itemHash[0]!].reduce((bits, lane) => (bits << 32n) | BigInt(lane), 1n);
@@ -76,7 +76,7 @@ describe('records chosen to cancel under a known key', () => {
     }
   };
 
-  const known = key(12);
+  const known = key(16);
   const chosen = cancelling(known);
   const half = chosen.length / 2;
   const ofA = [...chosen.slice(0, half).map((i) => record(i)), ...records(1_000_000, 1_000_100)];

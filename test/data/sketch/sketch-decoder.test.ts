@@ -109,7 +109,7 @@ describe('the estimate', () => {
     for (const [differences, trials] of [
       [50, 200],
       [200, 100],
-      [1_000, 40],
+      [1_000, 120],
       [10_000, 4],
     ] as const) {
       const estimates = Array.from({ length: trials }, (_, view) => trial(differences, view, 64));
@@ -229,7 +229,7 @@ describe('a decoder against a sender who knows the key', () => {
     under.hashItem(lanes, 0, itemHash);
     const cursors = new Cursors(1);
     const mapped: number[] = [];
-    for (cursors.start(0, itemHash, 0); cursors.next[0]! < limit; cursors.advance(0))
+    for (cursors.start(0, itemHash); cursors.next[0]! < limit; cursors.advance(0))
       mapped.push(cursors.next[0]!);
     return {
       lanes,

@@ -67,7 +67,7 @@ describe('the index sequence', () => {
     const cursors = new Cursors(count);
     const held = new Array<number>(symbols).fill(0);
     for (let i = 0; i < count; i++)
-      for (cursors.start(i, itemHashes, i); cursors.next[i]! < symbols; cursors.advance(i))
+      for (cursors.start(i, itemHashes.subarray(4 * i)); cursors.next[i]! < symbols; cursors.advance(i))
         held[cursors.next[i]!]!++;
     expect(held[0]).toBe(count);
     for (let i = 1; i < symbols; i++) {
@@ -78,7 +78,7 @@ describe('the index sequence', () => {
 
   it('is the one written down here, on every platform', () => {
     const cursors = new Cursors(1);
-    cursors.start(0, Uint32Array.of(0, 0, 0x01234567, 0x89abcdef), 0);
+    cursors.start(0, Uint32Array.of(0, 0, 0x01234567, 0x89abcdef));
     const walked: number[] = [];
     for (let i = 0; i < 24; i++, cursors.advance(0)) walked.push(cursors.next[0]!);
     expect(walked).toMatchInlineSnapshot(`
@@ -114,7 +114,7 @@ describe('the index sequence', () => {
   it('grows strictly and in whole numbers, far above 2^32', () => {
     const cursors = new Cursors(1);
     for (let i = 0; i < 50; i++) {
-      cursors.start(0, itemHashes, i);
+      cursors.start(0, itemHashes.subarray(4 * i));
       for (let previous = -1; previous < 2 ** 45; cursors.advance(0)) {
         expect(Number.isSafeInteger(cursors.next[0])).toBe(true);
         expect(cursors.next[0]).toBeGreaterThan(previous);
@@ -125,7 +125,7 @@ describe('the index sequence', () => {
 
   it('does not stand still on the all-zero seed', () => {
     const cursors = new Cursors(1);
-    cursors.start(0, new Uint32Array(4), 0);
+    cursors.start(0, new Uint32Array(4));
     const walked = Array.from({ length: 20 }, () => {
       cursors.advance(0);
       return cursors.next[0]!;
@@ -138,10 +138,10 @@ describe('the symbols of a sketch', () => {
   it('are the bytes written down here, on every platform', () => {
     const bytes = sketch(key(1), records(0, 300)).symbols(0, 200);
     expect(toHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"6e49bb8c9ddb94d7eac8f186d8185579db4519a28f02f0a98c82d0b7ce138362"`,
+      `"e95bdbcb336456d928dff5b9b3d5fc8c2170c10dabbd61d0f845ede6e05c2b65"`,
     );
     expect(toHex(bytes.subarray(0, 30))).toMatchInlineSnapshot(
-      `"ac025a2f9ef97c5ae046ed6237abe2297b96b2af59fefce7ff41c4e41f32"`,
+      `"ac025a2f9ef97c5ae046ed6237abe2297b96b2af59fefce7ff412d4b4a45"`,
     );
   });
 

@@ -1,5 +1,6 @@
 // Attacks on an epoch under the `private` profile. Each asserts what must hold for the honest banks.
 
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import assert from 'node:assert/strict';
 import { concatBytes } from '@noble/hashes/utils.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -194,7 +195,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
             manifest,
             read,
             1,
-            new OwnData(withOutputs(dataset, instead), MADE_UP, ownDataScope(manifest, bank, 0)),
+            new OwnData(wholeClaims(withOutputs(dataset, instead)), MADE_UP, ownDataScope(manifest, bank, 0)),
           ).binding,
       );
       assert.deepEqual(one, two);
@@ -211,7 +212,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.notDeepEqual(forged!.digest, entry.digest);
     },
     'payloads with other OPRF elements, or none'() {
-      const own = new OwnData(withOutputs(datasetsOf(ROWS)[0]!), MADE_UP, ownDataScope(manifest, 0, 0));
+      const own = new OwnData(wholeClaims(withOutputs(datasetsOf(ROWS)[0]!)), MADE_UP, ownDataScope(manifest, 0, 0));
       const {
         records: [opened],
         items,
@@ -248,7 +249,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
           { k: 1, v: 10n ** 18n },
         ]),
       );
-      const own = new OwnData(dataset, MADE_UP, ownDataScope(manifest, 0, 0));
+      const own = new OwnData(wholeClaims(dataset), MADE_UP, ownDataScope(manifest, 0, 0));
       const statistics = own.statisticsCommitment('none');
       const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };

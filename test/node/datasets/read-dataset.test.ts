@@ -1,3 +1,4 @@
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -65,7 +66,7 @@ const told = ({ dataset, notices, badRows, columns }: ReadTable) => ({
 /** What a bank shows of its records in an epoch. */
 function shown(dataset: Dataset) {
   const key = new Uint8Array(32).fill(7);
-  const own = new OwnData(dataset, key, { consortiumId: key, bank: 0, epoch: 0 });
+  const own = new OwnData(wholeClaims(dataset), key, { consortiumId: key, bank: 0, epoch: 0 });
   const keyed = own.keyed(key);
   const { keyDigest } = dataset.store.entry(dataset.rows.at(-1)!);
   const id = keyed.key.keyId(keyDigest);

@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
@@ -43,7 +44,7 @@ function scripted(twoOpens = false, late = false) {
   const net: Net = new Net(fixture, { datasets: [same, same, same, same], absent: [leaderOfViewZero()] });
   const leader = net.leader(0);
   const { chain } = net.banks[0]!;
-  const own = new OwnData(same, secrets[leader]!.vault, placeOf(fixture, leader, 0));
+  const own = new OwnData(wholeClaims(same), secrets[leader]!.vault, placeOf(fixture, leader, 0));
   const proof = suite.vrf.prove(secrets[leader]!.vrf, seedVrfInput(manifest, chain, 0));
   const saltProof = suite.vrf.prove(secrets[leader]!.vrf, saltVrfInput(manifest, chain, 0));
   const salt = draftSalt(saltProof);
@@ -123,7 +124,7 @@ function scripted(twoOpens = false, late = false) {
         inputs: sorted,
         includedByRequest: [],
         commonRoot: saltedRoot(salt, common.root),
-        commonRecords: common.entries.length,
+        commonRecords: common.size,
         table: tableDigest(salt, table),
         commitments: commitmentsDigest(signed),
         symbols: symbolsDigest(salt, symbols),
@@ -315,9 +316,9 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
       const c = {
         bank: b,
         epoch: 0,
-        dataRoot: new OwnData(same, secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
+        dataRoot: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
         records: same.size,
-        statistics: new OwnData(same, secrets[b]!.vault, placeOf(fixture, b, 0)).statisticsCommitment('none'),
+        statistics: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).statisticsCommitment('none'),
       };
       commitments.set(b, { ...c, signature: fixture.sign(b, commitmentStatement(c)) });
     }

@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
 import { verifySealedTable } from '../../../src/cli/commands/verify.js';
@@ -106,12 +107,12 @@ describe('an epoch with OPRF outputs', () => {
     });
     const { manifest: terms, sign } = fixture;
     const key = new Uint8Array(32);
-    const own = new OwnData(withOutputs(fixture.datasets[0]!), key, ownDataScope(terms, 0, 0));
+    const own = new OwnData(wholeClaims(withOutputs(fixture.datasets[0]!)), key, ownDataScope(terms, 0, 0));
     const said = {
       bank: 0,
       epoch: 0,
       dataRoot: own.dataRoot(),
-      records: own.dataset.size,
+      records: own.claimCount,
       statistics: own.statisticsCommitment('none'),
     };
     const commitment = { ...said, signature: sign(0, commitmentStatement(said)) };

@@ -4,7 +4,8 @@ import { hash } from '../../../src/crypto/hashes/hash.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { entriesRoot } from '../../../src/data/records/records-root.js';
+import { claimsRoot } from '../../../src/data/base/numbered-claims.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import {
   draftSalt,
@@ -42,8 +43,8 @@ beforeAll(async () => {
 });
 
 const plainRoot = (dataset: Dataset): Uint8Array => {
-  const kept = dataset.entries.filter(({ values }) => values[0] !== 3n);
-  return entriesRoot(kept);
+  const kept = dataset.rows.filter((row) => dataset.store.entry(row).values[0] !== 3n);
+  return claimsRoot(wholeClaims(dataset.subset(kept)));
 };
 describe('whoever has a seal and the manifest, and all records but one', () => {
   it('finds the one among guesses by no root or digest in the seal, which a bank does that has the salt', () => {

@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { expect, it } from 'vitest';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
@@ -52,7 +53,7 @@ it('what a bank dealt to others before they had the new-view message is not lost
     manifest,
     suite.vrf.verify(manifest.banks[leader]!.vrf, saltVrfInput(manifest, chain, 1), saltProof)!,
   );
-  const own = new OwnData(same, secrets[leader]!.vault, placeOf(fixture, leader, 0));
+  const own = new OwnData(wholeClaims(same), secrets[leader]!.vault, placeOf(fixture, leader, 0));
   const commitments = new Map<number, SignedCommitment>();
   for (const { from, message } of net.packets('commitment')) commitments.set(from, message.commitment);
   const all = [0, 1, 2, 3, 4, 5, 6];
@@ -74,7 +75,7 @@ it('what a bank dealt to others before they had the new-view message is not lost
         inputs,
         includedByRequest: [],
         commonRoot: saltedRoot(salt, common.root),
-        commonRecords: common.entries.length,
+        commonRecords: common.size,
         table: tableDigest(salt, table),
         commitments: commitmentsDigest(signed),
         symbols: symbolsDigest(salt, symbols),

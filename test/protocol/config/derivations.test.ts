@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { expect, it } from 'vitest';
 import { fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
@@ -35,7 +36,7 @@ function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
   const all = new Map<string, string>();
   const note = (name: string, value: Uint8Array | bigint) =>
     all.set(name, value instanceof Uint8Array ? toHex(value) : String(value));
-  const own = new OwnData(dataset, secrets[BANK]!.vault, placeOf(fixture, BANK, epoch));
+  const own = new OwnData(wholeClaims(dataset), secrets[BANK]!.vault, placeOf(fixture, BANK, epoch));
   note('data root', own.dataRoot());
   for (const mode of STATISTICS_MODES) {
     note(`blinding ${mode}`, own.statistics(mode).blinding);
@@ -124,7 +125,7 @@ it('a bank of another place, or with another vault, derives other secrets', asyn
   const { manifest, secrets } = await banksOf('one');
   const place = { consortiumId: manifest.consortiumId, bank: BANK, epoch: 0 };
   const of = (vault: Uint8Array, bank: number) =>
-    new OwnData(sampleDataset(), vault, { ...place, bank }).statistics('aggregate').blinding;
+    new OwnData(wholeClaims(sampleDataset()), vault, { ...place, bank }).statistics('aggregate').blinding;
   const blindings = [of(secrets[1]!.vault, 1), of(secrets[1]!.vault, 2), of(secrets[2]!.vault, 1)];
   expect(new Set(blindings).size).toBe(3);
 });
@@ -134,7 +135,7 @@ it('two commitments of one bank tell nothing of the difference of what they hold
   const [a, b] = await Promise.all(
     ['one', 'two'].map(async (name, i) => {
       const fixture = await banksOf(name);
-      return new OwnData(datasets[i]!, fixture.secrets[BANK]!.vault, placeOf(fixture, BANK, 0));
+      return new OwnData(wholeClaims(datasets[i]!), fixture.secrets[BANK]!.vault, placeOf(fixture, BANK, 0));
     }),
   );
   const difference = (x: OwnData, y: OwnData): bigint[] =>

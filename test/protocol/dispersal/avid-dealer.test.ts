@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
@@ -63,8 +64,8 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
       const own = ownData(fixture, 1);
       const expected = {
         verdict: 'opened',
-        entries: records.map((r) => own.dataset.entries.find(({ values }) => values[0] === BigInt(r))),
-        statistics: mode === 'open' ? columnStatistics(own.dataset) : null,
+        entries: records.map((r) => own.claims.records.entries.find(({ values }) => values[0] === BigInt(r))),
+        statistics: mode === 'open' ? columnStatistics(own.claims.records) : null,
       };
       const last = dealing.slices.slice(-k);
       for (const slices of [dealing.slices, dealing.slices.slice(0, k), last])
@@ -179,10 +180,10 @@ describe('a dealer', () => {
     const own = ownData(fixture, 1);
     const commitment = commitmentOf(fixture, 1);
     for (const other of [
-      { own: new OwnData(datasetOf(2), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
-      { own: new OwnData(datasetOf(1), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
+      { own: new OwnData(wholeClaims(datasetOf(2)), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
+      { own: new OwnData(wholeClaims(datasetOf(1)), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
       {
-        own: new OwnData(datasetOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
+        own: new OwnData(wholeClaims(datasetOf(1)), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
         commitment,
       },
       { own, commitment: { ...commitment, dataRoot: commitmentOf(fixture, 2).dataRoot } },

@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
@@ -19,7 +20,7 @@ const at = (place: Partial<OwnDataScope> = {}): OwnDataScope => ({
 });
 let own: OwnData;
 beforeAll(() => {
-  own = new OwnData(dataset, vault, at());
+  own = new OwnData(wholeClaims(dataset), vault, at());
 });
 const ids = (...places: number[]): Uint8Array[] => places.map((place) => fromHex(own.keyed(KEY).ids[place]!));
 
@@ -49,8 +50,8 @@ describe('openings', () => {
   it('have a salt of their own for each record, epoch and vault', () => {
     const salts = [
       own,
-      new OwnData(dataset, vault, at({ epoch: 3 })),
-      new OwnData(dataset, KEY, at()),
+      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
+      new OwnData(wholeClaims(dataset), KEY, at()),
     ].flatMap((data) => data.openings(KEY, ids(0, 1, 2)).records.map(({ salt }) => String(salt)));
     expect(new Set(salts).size).toBe(9);
   });
@@ -73,25 +74,25 @@ describe('openings', () => {
 
 describe('the data root', () => {
   it('is the same each time, and another for another vault, epoch or record', () => {
-    expect(own.dataRoot()).toEqual(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).dataRoot());
+    expect(own.dataRoot()).toEqual(new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).dataRoot());
     expect(own.dataRoot()).toEqual(own.dataRoot());
     for (const other of [
-      new OwnData(dataset, KEY, at()),
-      new OwnData(dataset, vault, at({ epoch: 3 })),
-      new OwnData(sampleDataset({ 3: -5001 }, 50), vault, at()),
-      new OwnData(sampleDataset({ 3: -5000 }, 49), vault, at()),
+      new OwnData(wholeClaims(dataset), KEY, at()),
+      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
+      new OwnData(wholeClaims(sampleDataset({ 3: -5001 }, 50)), vault, at()),
+      new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 49)), vault, at()),
     ])
       expect(other.dataRoot()).not.toEqual(own.dataRoot());
   });
 
   it('of no records is that of the empty tree', () => {
-    expect(new OwnData(sampleDataset({}, 0), vault, at()).dataRoot()).toEqual(merkle.root([]));
+    expect(new OwnData(wholeClaims(sampleDataset({}, 0)), vault, at()).dataRoot()).toEqual(merkle.root([]));
   });
 });
 
 describe('the statistics commitment', () => {
   it('opens to the column statistics, negative sums as scalars', () => {
-    const negative = new OwnData(sampleDataset({ 0: -100_000 }), vault, at());
+    const negative = new OwnData(wholeClaims(sampleDataset({ 0: -100_000 })), vault, at());
     const [, sum] = columnStatistics(negative.dataset);
     expect(sum).toBeLessThan(0n);
     const { values, blinding } = negative.statistics('aggregate');
@@ -115,8 +116,8 @@ describe('the statistics commitment', () => {
   it('hides: another epoch or vault blinds it otherwise', () => {
     const blindings = [
       own,
-      new OwnData(dataset, vault, at({ epoch: 3 })),
-      new OwnData(dataset, KEY, at()),
+      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
+      new OwnData(wholeClaims(dataset), KEY, at()),
     ].map((data) => data.statistics('aggregate').blinding);
     expect(new Set(blindings).size).toBe(3);
   });
@@ -128,11 +129,11 @@ describe('entropy', () => {
       own.entropy('payload', KEY),
       own.entropy('statistics', KEY),
       own.entropy('payload', vault),
-      new OwnData(dataset, vault, at({ epoch: 3 })).entropy('payload', KEY),
-      new OwnData(dataset, KEY, at()).entropy('payload', KEY),
+      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })).entropy('payload', KEY),
+      new OwnData(wholeClaims(dataset), KEY, at()).entropy('payload', KEY),
     ].map(String);
     expect(new Set(made).size).toBe(made.length);
-    expect(String(new OwnData(sampleDataset({ 3: -5000 }, 50), vault, at()).entropy('payload', KEY))).toBe(
+    expect(String(new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).entropy('payload', KEY))).toBe(
       made[0],
     );
   });

@@ -134,7 +134,7 @@ describe('an inclusion request', () => {
     const entry = sampleDataset({ 5: 1 }).entries.find(({ values }) => values[0] === 5n)!;
     const made = makeInclusionRequest(two.context, read, two.commitment)!;
     const { key } = two.context.own.keyed(opened.sketchKey);
-    const items = [...two.context.own.dataset.entries, entry].map((each) =>
+    const items = [...two.context.own.claims.records.entries, entry].map((each) =>
       key.item(each.keyDigest, each.digest),
     );
     const request: InclusionRequest = {

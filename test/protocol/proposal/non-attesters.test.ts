@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -153,7 +154,7 @@ describe('attestations of a quorum', () => {
 
 describe('the digest of all records of a bank', () => {
   const keyed = (errors: Record<number, number>, records: number) =>
-    new OwnData(sampleDataset(errors, records), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
+    new OwnData(wholeClaims(sampleDataset(errors, records)), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
 
   it('is found from any other dataset and the differences, and is that of no other records', () => {
     const dataset = fc.record({

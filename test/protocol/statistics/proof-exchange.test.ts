@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
@@ -32,7 +33,7 @@ let read: DecodedDraft;
 let slices: AcceptedSlices;
 const SECRET = new Uint8Array(32).fill(7);
 const ownOf = (bank: number) =>
-  new OwnData(fixture.datasets[bank]!, fixture.secrets[bank]!.vault, ownDataScope(fixture.manifest, bank, 0));
+  new OwnData(wholeClaims(fixture.datasets[bank]!), fixture.secrets[bank]!.vault, ownDataScope(fixture.manifest, bank, 0));
 
 beforeAll(async () => {
   fixture = await proving();

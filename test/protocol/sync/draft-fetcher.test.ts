@@ -1,3 +1,4 @@
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
@@ -43,7 +44,7 @@ function subject(held: Uint8Array[] = []) {
     chain: genesisChain(manifest),
     self: 0,
     secrets: secret,
-    own: new OwnData(datasets[0]!, secret.vault, { consortiumId: manifest.consortiumId, bank: 0, epoch: 0 }),
+    own: new OwnData(wholeClaims(datasets[0]!), secret.vault, { consortiumId: manifest.consortiumId, bank: 0, epoch: 0 }),
     sender: new MessageSender(4, 0, outbox),
     outbox,
     wal: new WriteAheadLog({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),

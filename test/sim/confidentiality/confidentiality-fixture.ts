@@ -1,3 +1,4 @@
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { headerCodec, open, type Slice } from '../../../src/crypto/slices/slices.js';
@@ -227,7 +228,7 @@ function dealingsOf({ manifest, sent, datasets }: Transcript): Dealing[] {
       message?.type === 'draft' ? message.draft : message?.type === 'forward' ? message.draft.draft : null;
     const opened = draft && verifyDraftProofs(context, draft);
     if (!opened || drafts.has(toHex(draftDigest(draft.header)))) continue;
-    const own = new OwnData(datasets[to]!, new Uint8Array(32), {
+    const own = new OwnData(wholeClaims(datasets[to]!), new Uint8Array(32), {
       consortiumId: manifest.consortiumId,
       bank: to,
       epoch: 0,

@@ -3,6 +3,7 @@
  * as many bytes.
  */
 
+import { fromHex } from '../../../crypto/encoding/bytes.js';
 import { deal } from '../../../crypto/slices/slices.js';
 import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
 import {
@@ -243,9 +244,9 @@ function stragglerRequests(
   const { epoch } = bank.chain;
   const read = decodeDraft(context, draft);
   if (!read) return []; // the last draft seen belongs to the previous epoch
-  const { key, entries: held } = ownData(context).keyed(read.newView.sketchKey);
+  const held = ownData(context).keyed(read.newView.sketchKey).ids;
   const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };
-  const ids = held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest));
+  const ids = held.slice(0, 4096).map((id) => fromHex(id));
   const fetch = { epoch, value, ids };
   return [
     encode({

@@ -137,8 +137,8 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
   );
   const read = draft && decodeDraft(context, draft);
   if (!read) return null;
-  const { key, entries: held, digest } = ownData(context).keyed(read.newView.sketchKey);
-  const own = held.map(({ keyDigest, digest }) => key.item(keyDigest, digest));
+  const { key, sketch, digest } = ownData(context).keyed(read.newView.sketchKey);
+  const own = Array.from({ length: sketch.items.size }, (_, i) => sketch.items.table.bytes(i));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
   const claimed = read.table.rows
     .filter(({ id, column }) => !ids.has(toHex(id)) && column.filter((v) => v > 0).length <= manifest.faults)

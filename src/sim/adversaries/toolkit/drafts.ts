@@ -2,6 +2,8 @@
  * Functions with which an attack reads, alters and signs draft proposals.
  */
 
+import { claimsOf } from '../../../data/base/claims.js';
+import { RESERVED_DIGEST } from '../../../data/conflict/base-version.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { isAbridged } from '../../../data/conflict/abridged.js';
@@ -36,7 +38,7 @@ import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';
 import { remember } from './attack-steps.js';
 
-/** Decodes a draft with the VRF proofs that it contains. Returns null if it is malformed. */
+/** Decodes a draft with the VRF proofs that it contains. Returns null if it is malformed, or the bank lacks the base. */
 export function decodeDraft(
   { manifest, suite, bank }: AttackContext,
   draft: DraftProposal,
@@ -44,12 +46,13 @@ export function decodeDraft(
   // Decoding needs only this part of the epoch's context. The rest is private to the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = verifyDraftProofs(context, draft);
-  return opened && decodeVerifiedDraft(context, wholeDraft(draft, { bank }), opened);
+  const { base } = bank;
+  return opened && base && decodeVerifiedDraft({ ...context, own: { base } }, wholeDraft(draft, { bank }), opened);
 }
 
 /** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
-  return new OwnData(context.dataset, context.secrets.vault, ownDataPlace(context));
+  return new OwnData(claimsOf(context.bank.base!, context.dataset), context.secrets.vault, ownDataPlace(context));
 }
 
 /** Returns the scope (bank, epoch and run) in which the core currently uses its records. */
@@ -132,7 +135,7 @@ export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null
     for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ values[v]![i]!;
     return digest;
   };
-  const digests = row.digests.map((digest, v) => digest ?? madeUp(v));
+  const digests = row.digests.map((digest, v) => (v + 1 === row.baseVersion ? RESERVED_DIGEST : (digest ?? madeUp(v))));
   return row.column.map((version) => (version === 0 ? null : digests[version - 1]!));
 }
 

@@ -222,7 +222,7 @@ export const forgeDrafts =
     if (!read) return sent;
     // The core attests a correct column by itself, and a second vote would be evidence of equivocation.
     const own = ownData(context).keyed(read.newView.sketchKey);
-    if (!checkColumn(read.table, place, (id) => own.find(toHex(id))?.version ?? null)) return sent;
+    if (!checkColumn(read.table, place, (id) => own.holding(id))) return sent;
     return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];
   };
 
@@ -249,7 +249,7 @@ export function withHoldings(
     // digest.
     const madeUp = holdingsOf(row, random);
     const held = inputs.map((input, i) => {
-      if (row.column[i] === 0) return null;
+      if (row.column[i] === 0 || row.column[i] === row.baseVersion) return madeUp[i]!;
       return seen.get(input)?.get(id) ?? own.find(id)?.version ?? madeUp[i]!;
     });
     const changed = change(row, held);

@@ -1,0 +1,86 @@
+/** Claims as the protocol uses them: tied to the numbers of the base's rows, committed to, and summed. */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { Dataset, type Entry, entryOf } from '../records/dataset.js';
+import { keyDigest } from '../records/record.js';
+import { RecordStore } from '../records/record-store.js';
+import { recordsRoot } from '../records/records-root.js';
+import { columnStatistics } from '../records/statistics.js';
+import type { Schema } from '../schema/schema.js';
+import { lanesToBytes, type SketchKey } from '../sketch/sketch-key.js';
+import type { Base, BaseRow } from './base.js';
+import { type Claims, plainKeyDigestAt } from './claims.js';
+
+/** Claims whose records have been looked up in the base. */
+export interface NumberedClaims extends Claims {
+  /**
+   * The number of the row that each record replaces, or 0 for a new key, in the order of the records. It is null if
+   * the base has no rows.
+   */
+  readonly replaced: Uint32Array | null;
+}
+
+/** The number of a base's rows that are held in memory at once to compute their statistics. */
+const STATISTICS_BATCH = 4096;
+
+/** Looks up the claimed records in the base. */
+export function numberClaims({ base, records, removed }: Claims): NumberedClaims {
+  const replaced =
+    base.summary.rows === 0 ? null : records.rows.map((row) => base.find(plainKeyDigestAt(records, row))?.number ?? 0);
+  return { base, records, removed, replaced };
+}
+
+/** Returns the number of records and removals. */
+export const claimCount = ({ records, removed }: Claims): number => records.size + removed.length;
+
+/**
+ * Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. It is not hiding: it
+ * confirms guesses, so it is shown only with a salt.
+ */
+export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
+  const numbers = lanesToBytes(removed, 0, removed.byteLength);
+  return hash('claims', base.summary.root, recordsRoot(records.store, records.rows), numbers);
+}
+
+/** Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */
+export function tableStatistics({ base, records, replaced, removed }: NumberedClaims): bigint[] {
+  const { schema } = records;
+  const figures = columnStatistics(records).map((figure, i) => figure + base.statistics[i]!);
+  for (const numbers of [replaced?.filter((number) => number > 0).sort() ?? [], removed])
+    for (let from = 0; from < numbers.length; from += STATISTICS_BATCH) {
+      const store = new RecordStore(schema);
+      for (const number of numbers.slice(from, from + STATISTICS_BATCH)) {
+        const row = base.row(number)!;
+        store.add(row.bytes, row.keyDigest);
+      }
+      for (const [i, figure] of columnStatistics(Dataset.sorted(schema, store)).entries()) figures[i]! -= figure;
+    }
+  return figures;
+}
+
+/** Returns the row of the base that a key id or sketch item names, or null if it names none. */
+export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow | null {
+  const number = key.baseRowNumber(id);
+  return number === null ? null : base.row(number);
+}
+
+/**
+ * Decodes the record of a base's row. The base stores no OPRF output for a record, so `digest` is the plain one
+ * under either profile, and there are no OPRF elements.
+ */
+export const baseEntry = (schema: Schema, row: BaseRow): Entry => ({
+  ...entryOf(schema, row.bytes),
+  keyDigest: row.keyDigest,
+});
+
+/**
+ * Returns whether an honest bank could claim this record under a key id. On a row of the base, it must be another
+ * record with that row's key. Under a new key's id, it must have a key that the base lacks.
+ *
+ * @param row the row that the id names, or undefined for a new key's id
+ */
+export function fitsBase(base: Base, row: BaseRow | undefined, entry: Entry): boolean {
+  if (!row) return base.find(keyDigest(base.format.schema, entry.values)) === null;
+  return equalBytes(row.keyDigest, entry.keyDigest) && !equalBytes(row.bytes, entry.bytes);
+}

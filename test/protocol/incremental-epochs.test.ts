@@ -1,0 +1,204 @@
+import { describe, expect, it } from 'vitest';
+import { equalBytes } from '../../src/crypto/encoding/bytes.js';
+import type { Base } from '../../src/data/base/base.js';
+import { type Claims, claimsOf } from '../../src/data/base/claims.js';
+import { fitsBase } from '../../src/data/base/numbered-claims.js';
+import { sortedRows } from '../../src/data/outcome/result.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
+import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
+import { consortium, LEDGER, Net, type NetOptions } from './fixtures/network.js';
+
+const RECORDS = 12;
+const BANKS = [0, 1, 2, 3];
+
+/** The amounts that differ from the first table, by key. Null removes the key. */
+type Changes = Readonly<Record<number, number | null>>;
+
+function tableWith(changes: Changes = {}): Dataset {
+  const first = Array.from({ length: RECORDS }, (_, key) => [key, 10 * key]);
+  const amounts: Changes = { ...Object.fromEntries(first), ...changes };
+  const rows = Object.entries(amounts).filter(([, amount]) => amount !== null);
+  return Dataset.fromRecords(
+    LEDGER,
+    rows.map(([key, amount]) => [BigInt(key), BigInt(amount!), 'payment']),
+  );
+}
+
+const { manifest: privateManifest, withOutputs } = (await createPrivateConsortium()).under(5n);
+const profiles = [
+  {
+    profile: 'shared',
+    fixture: await consortium(4, 1, { parameters: { statistics: 'open' } }),
+    datasetWith: tableWith,
+  },
+  {
+    profile: 'private',
+    fixture: await consortium(4, 1, { guessing: privateManifest.oprf!, parameters: { statistics: 'open' } }),
+    datasetWith: (changes?: Changes) => withOutputs(tableWith(changes)),
+  },
+];
+
+/** Runs the next epoch, in which each bank starts with a whole dataset or with claims. */
+function runEpoch(net: Net, inputs: readonly (Dataset | Claims)[], onStarted = () => {}) {
+  const { epoch } = net.banks[0]!.chain;
+  for (const [bank, input] of inputs.entries())
+    net.input(bank, input instanceof Dataset ? { type: 'start', dataset: input } : { type: 'start', claims: input });
+  onStarted();
+  const sealedAt = (bank: number) => net.output(bank, 'sealed').find((output) => output.epoch === epoch);
+  net.run(200_000, () => BANKS.every(sealedAt));
+  return BANKS.map((bank) => sealedAt(bank)!);
+}
+
+type Sealed = ReturnType<typeof runEpoch>[number];
+
+/** Returns what a bank learns from an epoch, without the ids and salts that differ from view to view. */
+const learnt = ({ outcome, table }: Sealed) => ({
+  rows: sortedRows(outcome!).map(({ values }) => values),
+  totals: outcome!.totals,
+  statistics: outcome!.statistics,
+  columns: table.rows.map(({ column }) => column.join()).sort(),
+});
+
+describe.each(profiles)('epochs against a base under the $profile profile', ({ fixture, datasetWith }) => {
+  /** Returns a network whose banks have sealed the first table. */
+  function afterFirstEpoch(options: NetOptions = {}): Net {
+    const net = new Net(fixture, options);
+    runEpoch(
+      net,
+      BANKS.map(() => datasetWith()),
+    );
+    return net;
+  }
+
+  it('give the rows, totals, statistics and table of a full epoch on the same data', () => {
+    const agreed = { 1: 11, 2: null, 20: 5 };
+    const history: Changes[][] = [
+      // Besides the agreed changes: the base wins 3, loses 4 and 6, is disputed in 5, and 7 has half of the banks.
+      [
+        { ...agreed, 3: 31, 4: 41, 5: 51, 6: null, 7: null, 21: 1 },
+        { ...agreed, 4: 41, 5: 52, 6: null, 7: null },
+        { ...agreed, 4: 41, 6: null },
+        { ...agreed },
+      ],
+      // Key 2 returns, the disputes end, and the last bank still has the old versions of 4 and 6.
+      [...[0, 1, 2].map(() => ({ 1: 11, 4: 41, 6: null, 20: 5 })), { 1: 11, 20: 5 }],
+    ];
+    const net = afterFirstEpoch();
+    for (const changes of history) {
+      const datasets = changes.map((each) => datasetWith(each));
+      const sealed = runEpoch(net, datasets);
+      expect(sealed.map(learnt)).toEqual(runEpoch(new Net(fixture), datasets).map(learnt));
+      expect(Math.max(...sealed[0]!.draft.commitments.map(({ records }) => records))).toBeLessThan(RECORDS);
+    }
+  });
+
+  it("never send or deal the base's version", () => {
+    const net = afterFirstEpoch();
+    const [sealed] = runEpoch(net, [{ 3: 31, 5: 51 }, { 5: 51 }, {}, {}].map((each) => datasetWith(each)));
+    expect(sealed!.table.rows.map(({ baseVersion }) => baseVersion).sort()).toEqual([1, 2]);
+    expect(sealed!.seal.unopened).toEqual([0, 0, 0, 0]);
+    expect(net.packets('records')).toEqual([]);
+    expect(BANKS.map((bank) => net.output(bank, 'disclosed').length)).toEqual([1, 1, 0, 0]);
+  });
+
+  it('bring the common records and removals to a bank that is left out', () => {
+    let leftOut = -1;
+    const isOffer = (type: string) => type === 'commitment' || type === 'inclusion-request';
+    const net = afterFirstEpoch({ delay: ({ from, message }) => (from === leftOut && isOffer(message.type) ? null : 100) });
+    leftOut = net.leader(1);
+    const changesOf = (bank: number): Changes =>
+      bank === leftOut ? { 1: 11, 3: null, 8: null, 9: 91 } : { 1: 11, 2: null, 3: null, 4: 41, 20: 5 };
+    const sealed = runEpoch(
+      net,
+      BANKS.map((bank) => datasetWith(changesOf(bank))),
+    );
+    expect(sealed[leftOut]!.inputs).not.toContain(leftOut);
+    expect(sealed[leftOut]!.outcome!.root).toEqual(sealed[leftOut]!.seal.root);
+    expect(sortedRows(sealed[leftOut]!.outcome!)).toHaveLength(RECORDS - 1);
+  });
+
+  /** Runs an epoch in which the honest banks dispute key 5, and a Byzantine bank puts a record on that key's row. */
+  function claimOnDisputedRow(key: number, amount: number) {
+    const net = afterFirstEpoch();
+    const base = net.banks[3]!.base!;
+    const target = tableWith().entries.find(({ values }) => values[0] === 5n)!;
+    const forged = datasetWith({ [key]: amount });
+    const records = forged.subset(forged.rows.filter((row) => forged.store.entry(row).values[0] === BigInt(key)));
+    let isStarting = true;
+    const find: Base['find'] = (digest) => base.find(isStarting ? target.keyDigest : digest);
+    const lying = new Proxy(base, {
+      get(_, name) {
+        const member = name === 'find' ? find : Reflect.get(base, name);
+        return typeof member === 'function' ? member.bind(base) : member;
+      },
+    });
+    const honest = [{ 5: 51 }, { 5: 51 }, {}].map((each) => datasetWith(each));
+    const sealed = runEpoch(net, [...honest, { base: lying, records, removed: new Uint32Array(0) }], () => {
+      isStarting = false;
+    });
+    return sealed.slice(0, 3);
+  }
+
+  it.each([
+    ['a record of a new key', 900, 51],
+    ['a record of another row', 6, 51],
+    ["the base's own record", 5, 50],
+  ])('count %s, claimed on a disputed row, as withheld', (_, key, amount) => {
+    for (const { seal, outcome } of claimOnDisputedRow(key, amount)) {
+      expect(seal.unopened).toEqual([0, 0, 0, 1]);
+      expect(outcome!.root).toEqual(seal.root);
+    }
+  });
+
+  it('count a changed record of the disputed row itself as opened', () => {
+    expect(claimOnDisputedRow(5, 52)[0]!.seal.unopened).toEqual([0, 0, 0, 0]);
+  });
+
+  it('take no key of the base for a new one', () => {
+    const base = afterFirstEpoch().banks[0]!.base!;
+    const fitting = datasetWith({ 5: 51, 20: 5 }).entries.filter((entry) => fitsBase(base, undefined, entry));
+    expect(fitting.map(({ values }) => values[0])).toEqual([20n]);
+  });
+});
+
+describe('a Byzantine bank is no input', async () => {
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  const tables = BANKS.map(() => tableWith({ 2: null }));
+
+  it.each([
+    ['the sentinel', 0, 1],
+    ['a row beyond the base', RECORDS + 1, 1],
+    ['a row beyond the base, as the leader', RECORDS + 1, 0],
+  ])('if it removes %s', (_, number, view) => {
+    const net = new Net(fixture);
+    runEpoch(net, tables);
+    const byzantine = net.leader(view);
+    const claims = { ...claimsOf(net.banks[byzantine]!.base!, tables[0]!), removed: Uint32Array.of(number) };
+    const sealed = runEpoch(
+      net,
+      tables.map((table, bank) => (bank === byzantine ? claims : table)),
+    );
+    expect(sealed[(byzantine + 1) % 4]!.inputs).toEqual(BANKS.filter((bank) => bank !== byzantine));
+  });
+
+  it('if its commitment names another base', () => {
+    let byzantine = -1;
+    const base = new Uint8Array(32);
+    const tamper: NonNullable<NetOptions['byzantine']>[number] = (packet) => {
+      const { from, message } = packet;
+      if (from !== byzantine || (message.type !== 'commitment' && message.type !== 'inclusion-request')) return [packet];
+      if (message.type === 'inclusion-request') return [];
+      const changed = { ...message.commitment, base };
+      const commitment = { ...changed, signature: fixture.sign(from, commitmentStatement(changed)) };
+      return [{ ...packet, message: { ...message, commitment } }];
+    };
+    const net = new Net(fixture, { byzantine: BANKS.map(() => tamper) });
+    runEpoch(net, tables);
+    byzantine = net.leader(1);
+    const sealed = runEpoch(net, tables)[net.leader(0)]!;
+    expect(sealed.inputs).not.toContain(byzantine);
+    expect(sealed.seal.header.slot.view).toBe(0);
+    expect(sealed.draft.commitments.some((commitment) => equalBytes(commitment.base, base))).toBe(false);
+  });
+});
