@@ -268,6 +268,11 @@ export class Bank {
     return base ? this.#bases.get(base.root) : this.#bases.empty;
   }
 
+  /** @internal The base of the epoch that the bank last started, which it keeps after the seal, or else {@link base}. */
+  get startedBase(): Base | null {
+    return this.#epoch?.runs.active.own.base ?? this.base;
+  }
+
   /** All evidence of faults that this bank holds. */
   get evidence(): readonly Evidence[] {
     return this.#accusations.evidence;
@@ -472,7 +477,7 @@ export class Bank {
   #ownData(claims: Claims, run: number): OwnData {
     const { manifest, secrets, index } = this.options;
     const scope = ownDataScope(manifest, index, this.#chain.epoch, run);
-    const own = secrets.use('vault', (vault) => new OwnData(claims.records, vault, scope));
+    const own = secrets.use('vault', (vault) => new OwnData(claims, vault, scope));
     secrets.alsoErase(own);
     return own;
   }

@@ -57,7 +57,7 @@ const learnt = ({ outcome, table }: Sealed) => ({
   rows: sortedRows(outcome!).map(({ values }) => values),
   totals: outcome!.totals,
   statistics: outcome!.statistics,
-  columns: table.rows.map(({ column }) => column.join()).sort(),
+  columns: table!.rows.map(({ column }) => column.join()).sort(),
 });
 
 describe.each(profiles)('epochs against a base under the $profile profile', ({ fixture, datasetWith }) => {
@@ -89,14 +89,14 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
       const datasets = changes.map((each) => datasetWith(each));
       const sealed = runEpoch(net, datasets);
       expect(sealed.map(learnt)).toEqual(runEpoch(new Net(fixture), datasets).map(learnt));
-      expect(Math.max(...sealed[0]!.draft.commitments.map(({ records }) => records))).toBeLessThan(RECORDS);
+      expect(Math.max(...sealed[0]!.draft!.commitments.map(({ records }) => records))).toBeLessThan(RECORDS);
     }
   });
 
   it("never send or deal the base's version", () => {
     const net = afterFirstEpoch();
     const [sealed] = runEpoch(net, [{ 3: 31, 5: 51 }, { 5: 51 }, {}, {}].map((each) => datasetWith(each)));
-    expect(sealed!.table.rows.map(({ baseVersion }) => baseVersion).sort()).toEqual([1, 2]);
+    expect(sealed!.table!.rows.map(({ baseVersion }) => baseVersion).sort()).toEqual([1, 2]);
     expect(sealed!.seal.unopened).toEqual([0, 0, 0, 0]);
     expect(net.packets('records')).toEqual([]);
     expect(BANKS.map((bank) => net.output(bank, 'disclosed').length)).toEqual([1, 1, 0, 0]);
@@ -199,6 +199,6 @@ describe('a Byzantine bank is no input', async () => {
     const sealed = runEpoch(net, tables)[net.leader(0)]!;
     expect(sealed.inputs).not.toContain(byzantine);
     expect(sealed.seal.header.slot.view).toBe(0);
-    expect(sealed.draft.commitments.some((commitment) => equalBytes(commitment.base, base))).toBe(false);
+    expect(sealed.draft!.commitments.some((commitment) => equalBytes(commitment.base, base))).toBe(false);
   });
 });

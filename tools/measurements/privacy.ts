@@ -14,7 +14,9 @@ import { blindEvaluate } from '../../src/crypto/oprf/dleq.js';
 import { decodeScalar } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';
-import { entriesRoot } from '../../src/data/records/records-root.js';
+import { memoryBases } from '../../src/data/base/base-store.js';
+import { claimsOf } from '../../src/data/base/claims.js';
+import { claimsRoot } from '../../src/data/base/numbered-claims.js';
 import { columnStatistics } from '../../src/data/records/statistics.js';
 import { Dataset, defineSchema } from '../../src/index.js';
 import type { Profile } from '../../src/protocol/config/parameters.js';
@@ -268,7 +270,8 @@ function outsider(profile: Profile): Findings {
   ].join();
   const isShown = (digest: Uint8Array) => text.includes(toHex(digest));
   const records = history.flat().map(digestOf);
-  const root = entriesRoot(datasetOf(common).entries);
+  const guessed = datasetOf(common);
+  const root = claimsRoot(claimsOf(memoryBases(guessed).empty, guessed));
   const confirmsGuess = (bytes: Uint8Array, { header }: (typeof seals)[number]) =>
     upTo(bytes.length - VRF_PROOF_LENGTH + 1).some((at) => {
       const salt = draftSalt(bytes.subarray(at, at + VRF_PROOF_LENGTH));

@@ -2,11 +2,10 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { Dataset, type Entry, entryOf } from '../records/dataset.js';
+import { type Entry, entryOf } from '../records/dataset.js';
 import { keyDigest } from '../records/record.js';
-import { RecordStore } from '../records/record-store.js';
 import { recordsRoot } from '../records/records-root.js';
-import { columnStatistics } from '../records/statistics.js';
+import { columnStatistics, statisticsUpdater } from '../records/statistics.js';
 import type { Schema } from '../schema/schema.js';
 import { lanesToBytes, type SketchKey } from '../sketch/sketch-key.js';
 import type { Base, BaseRow } from './base.js';
@@ -20,9 +19,6 @@ export interface NumberedClaims extends Claims {
    */
   readonly replaced: Uint32Array | null;
 }
-
-/** The number of a base's rows that are held in memory at once to compute their statistics. */
-const STATISTICS_BATCH = 4096;
 
 /** Looks up the claimed records in the base. */
 export function numberClaims({ base, records, removed }: Claims): NumberedClaims {
@@ -47,15 +43,10 @@ export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
 export function tableStatistics({ base, records, replaced, removed }: NumberedClaims): bigint[] {
   const { schema } = records;
   const figures = columnStatistics(records).map((figure, i) => figure + base.statistics[i]!);
-  for (const numbers of [replaced?.filter((number) => number > 0).sort() ?? [], removed])
-    for (let from = 0; from < numbers.length; from += STATISTICS_BATCH) {
-      const store = new RecordStore(schema);
-      for (const number of numbers.slice(from, from + STATISTICS_BATCH)) {
-        const row = base.row(number)!;
-        store.add(row.bytes, row.keyDigest);
-      }
-      for (const [i, figure] of columnStatistics(Dataset.sorted(schema, store)).entries()) figures[i]! -= figure;
-    }
+  const subtract = statisticsUpdater(schema, figures, -1n);
+  // In order of their numbers, rows are read from each page of the storage once.
+  for (const number of replaced?.toSorted() ?? []) if (number > 0) subtract(base.row(number)!.bytes);
+  for (const number of removed) subtract(base.row(number)!.bytes);
   return figures;
 }
 

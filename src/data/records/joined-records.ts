@@ -39,6 +39,11 @@ class JoinedRecords implements RecordStorage {
     return to + bytes.length;
   }
 
+  oprfElements(row: number): Uint8Array | undefined {
+    const added = this.#added(row);
+    return added ? added.oprfElements : this.store.oprfElements?.(row);
+  }
+
   #added(row: number): Entry | undefined {
     return row < this.#block.first ? undefined : this.added[row - this.#block.first];
   }

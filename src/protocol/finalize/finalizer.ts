@@ -9,16 +9,14 @@
  * 3. The executors sign the result, and 2f + 1 equal votes form the seal (`SealBuilder`).
  */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { baseEntry } from '../../data/base/numbered-claims.js';
+import { usesBaseVersion } from '../../data/conflict/disclosure.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import { memoryBases } from '../../data/base/base-store.js';
-import { claimsOf } from '../../data/base/claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import { Dataset, type Entry } from '../../data/records/dataset.js';
-import type { Schema } from '../../data/schema/schema.js';
+import type { Entry } from '../../data/records/dataset.js';
 import { idKeyOf } from '../../data/sketch/sketch-key.js';
 import type { ChainState } from '../config/chain.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
@@ -221,7 +219,7 @@ export class Finalizer {
     switch (message.type) {
       case 'fetch':
         // An input without the common records holds other records than the draft lists, and must not send them.
-        if (!catchUp.entries) return null;
+        if (!catchUp.common) return null;
         return exchange.onFetch(from, message) ? null : 'fetch-invalid';
       case 'release-request':
         return reconstructor.onMissing(from, message) ? null : 'release-request-invalid';
@@ -329,7 +327,7 @@ export class Finalizer {
       outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
     }
     // A bank without the data cannot compute the result, but it may sign one that f + 1 executors signed.
-    if (!this.#decided.catchUp.entries) this.#sealBuilder.endorse();
+    if (!this.#decided.catchUp.common) this.#sealBuilder.endorse();
     const seal = this.#seal ? null : this.#sealBuilder.assemble();
     if (seal) {
       this.#sealBuilder.announce(seal);
@@ -346,7 +344,7 @@ export class Finalizer {
     reconstructor,
     catchUp,
   }: Decided): (Required<Pick<ReconcileRequest, 'unopened'>> & ReconcileRequest) | null {
-    const common = catchUp.entries;
+    const { common } = catchUp;
     if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
     const keyed = own.keyed(read.newView.sketchKey);
@@ -354,16 +352,16 @@ export class Finalizer {
     const versions = new Map<ConflictRow, (Entry | null)[]>();
     const local = new Map<ConflictRow, Entry>();
     for (const row of read.table.rows) {
-      versions.set(
-        row,
-        reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1)),
-      );
+      const records = reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1));
+      if (usesBaseVersion(row, read.plan))
+        records[row.baseVersion! - 1] = baseEntry(manifest.schema, read.baseRows.get(row)!);
+      versions.set(row, records);
       invariant(
         versions.get(row)!.length === row.digests.length,
         'there is one entry for every version of a row',
       );
-      const mine = keyed.find(toHex(row.id));
-      if (mine) local.set(row, mine.entry);
+      const mine = keyed.heldRecord(row.id);
+      if (mine) local.set(row, mine);
     }
     this.#proofs =
       manifest.proofs && proofStatuses(manifest, read, versions, (bank) => reconstructor.namedRows(bank));
@@ -376,8 +374,8 @@ export class Finalizer {
       schema: manifest.schema,
       faults: manifest.faults,
       banks: read.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
-      common: claimsOf(memoryBases(manifest).empty, datasetOf(manifest.schema, common)),
-      baseRows: new Map(),
+      common: common.claims,
+      baseRows: read.baseRows,
       table: read.table,
       closed: read.plan.closed,
       versions,
@@ -387,7 +385,7 @@ export class Finalizer {
       local,
       self: column < 0 ? null : column,
       salt: manifest.oprf
-        ? oprfResultSalt(read.draft.saltProof, common, versions.values())
+        ? oprfResultSalt(read.draft.saltProof, common.root, versions.values())
         : resultSalt(read.draft.saltProof),
       idKey: idKeyOf(read.newView.sketchKey),
     };
@@ -427,23 +425,4 @@ function unopenedBy(
     for (const [v, columns] of dealers.entries())
       if (!versions.get(row)?.[v]) for (const column of columns) counts[column]!++;
   return counts;
-}
-
-/** Wraps entries that are in key-digest order. */
-function datasetOf(schema: Schema, entries: readonly Entry[]): Dataset {
-  return Dataset.sorted(schema, {
-    size: entries.length,
-    digestsAround: (row) => ({
-      first: row,
-      keyDigests: entries[row]!.keyDigest,
-      digests: entries[row]!.digest,
-    }),
-    entry: (row) => entries[row]!,
-    bytes: (row) => entries[row]!.bytes,
-    oprfElements: (row) => entries[row]!.oprfElements,
-    write(row, memory, to) {
-      memory.set(entries[row]!.bytes, to);
-      return to + entries[row]!.bytes.length;
-    },
-  });
 }

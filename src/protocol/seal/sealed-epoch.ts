@@ -45,9 +45,6 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
   return null;
 }
 
-/** Whether epochs build on the previous one's table yet. */
-const IS_INCREMENTAL: boolean = false;
-
 /**
  * Returns the base of the epoch after a seal, or null for the empty one. If absence is an abstention, a bank's
  * table need not resemble the result, so every epoch starts from the empty base. So does an epoch whose base would
@@ -57,7 +54,7 @@ export function baseAfter(
   { schema }: Pick<Manifest, 'schema'>,
   { base }: Pick<Seal, 'base'>,
 ): BaseSummary | null {
-  if (!IS_INCREMENTAL || schema.absence === 'abstain') return null;
+  if (schema.absence === 'abstain') return null;
   const tombstones = base.leaves - 1 - base.rows;
   return tombstones > base.rows ? null : base;
 }

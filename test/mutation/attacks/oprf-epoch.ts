@@ -224,7 +224,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
           {
             bank: 0,
             epoch: 0,
-            dataRoot: own.dataRoot(),
+            base: own.base.summary.root, dataRoot: own.dataRoot(),
             records: ROWS.length,
             statistics: own.statisticsCommitment('none'),
           },
@@ -251,7 +251,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       );
       const own = new OwnData(wholeClaims(dataset), MADE_UP, ownDataScope(manifest, 0, 0));
       const statistics = own.statisticsCommitment('none');
-      const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
+      const commitment = { bank: 0, epoch: 0, base: own.base.summary.root, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
       const [short, long] = [0, 1].map((k) => {
         const { fragments } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(outputOf(k))] });

@@ -164,7 +164,7 @@ describe('two records of one bank with one id', () => {
     const { records, items } = context.own.openings(key, [id]);
     expect(records.map(({ record }) => record)).toEqual([first!.bytes]);
     expect(items).toEqual([keyed.key.item(first!.keyDigest, first!.digest)]);
-    expect(context.own.common(key, new Set([toHex(id)])).entries).toHaveLength(RECORDS);
+    expect(context.own.common(key, new Set([toHex(id)])).size).toBe(RECORDS);
   });
 });
 

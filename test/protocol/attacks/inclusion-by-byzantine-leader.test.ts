@@ -62,7 +62,7 @@ function scripted(twoOpens = false, late = false) {
   const commitment = {
     bank: leader,
     epoch: 0,
-    dataRoot: own.dataRoot(),
+    base: own.base.summary.root, dataRoot: own.dataRoot(),
     records: same.size,
     statistics: own.statisticsCommitment('none'),
   };
@@ -316,7 +316,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
       const c = {
         bank: b,
         epoch: 0,
-        dataRoot: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
+        base: wholeClaims(same).base.summary.root, dataRoot: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
         records: same.size,
         statistics: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).statisticsCommitment('none'),
       };

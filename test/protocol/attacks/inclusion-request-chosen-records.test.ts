@@ -25,7 +25,9 @@ it('no two keys that a leader lacks make an honest inclusion request unreadable'
   let pair: readonly number[] = [];
   for (let i = 0; i < size && pair.length === 0; i++) {
     const path: number[] = [];
-    for (walk.start(0, table.hashes, i); walk.next[0]! < sharedSymbols; walk.advance(0))
+    const itemHash = new Uint32Array(4);
+    key.hashItem(table.lanes, i * table.width, itemHash);
+    for (walk.start(0, itemHash); walk.next[0]! < sharedSymbols; walk.advance(0))
       path.push(walk.next[0]!);
     const twin = seen.get(path.join());
     if (twin !== undefined) pair = [twin, i];

@@ -111,7 +111,7 @@ describe('an epoch with OPRF outputs', () => {
     const said = {
       bank: 0,
       epoch: 0,
-      dataRoot: own.dataRoot(),
+      base: own.base.summary.root, dataRoot: own.dataRoot(),
       records: own.claimCount,
       statistics: own.statisticsCommitment('none'),
     };

@@ -60,7 +60,7 @@ function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
   const commitment = {
     bank: BANK,
     epoch,
-    dataRoot: own.dataRoot(),
+    base: own.base.summary.root, dataRoot: own.dataRoot(),
     records: dataset.size,
     statistics: own.statisticsCommitment(mode),
   };

@@ -197,7 +197,7 @@ describe('a dealer', () => {
     /** A bank with records as long as any, of which it opens `count`. */
     class Hoard extends OwnData {
       constructor(private readonly count: number) {
-        super(datasetOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1));
+        super(wholeClaims(datasetOf(1)), fixture.secrets[1]!.vault, placeOf(fixture, 1));
       }
       override openings(): RecordOpenings {
         const record = new Uint8Array(MAX_RECORD_BYTES);

@@ -93,7 +93,7 @@ describe('the data root', () => {
 describe('the statistics commitment', () => {
   it('opens to the column statistics, negative sums as scalars', () => {
     const negative = new OwnData(wholeClaims(sampleDataset({ 0: -100_000 })), vault, at());
-    const [, sum] = columnStatistics(negative.dataset);
+    const [, sum] = columnStatistics(negative.claims.records);
     expect(sum).toBeLessThan(0n);
     const { values, blinding } = negative.statistics('aggregate');
     expect(values[1]).toBe(ORDER + sum!);

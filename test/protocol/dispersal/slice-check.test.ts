@@ -310,7 +310,7 @@ describe('slices of a Byzantine dealer', () => {
   });
 
   it('show a record in another version than claimed as the contradiction it is', async () => {
-    const mine = ownData(await dealers(4, 1, 'none'), 2).dataset.entries;
+    const mine = ownData(await dealers(4, 1, 'none'), 2).claims.records.entries;
     const theirs: Entry = entryOf(LEDGER, record);
     const key = new SketchKey(KEY);
     expect(mine.some(({ keyDigest }) => String(keyDigest) === String(theirs.keyDigest))).toBe(true);

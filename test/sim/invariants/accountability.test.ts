@@ -9,6 +9,7 @@ const WEST = 3;
 const committed = (root: number, changes: Partial<SignedCommitment> = {}): SignedCommitment => ({
   bank: WEST,
   epoch: 0,
+  base: bytes(0),
   dataRoot: bytes(root),
   records: 1,
   statistics: bytes(0),

@@ -60,7 +60,7 @@ describe('the jobs of the benchmark', () => {
     const table = { records: 300, file: join(folder, 'payments.csv') };
     await JOBS.oneBank(build, table);
     for (const { mock } of spies) {
-      const [first, next] = new Set(mock.contexts.map((own) => (own as OwnData).dataset));
+      const [first, next] = new Set(mock.contexts.map((own) => (own as OwnData).claims.records));
       const changed = next!.entries.filter(
         ({ keyDigest, values }) => first!.get(keyDigest)!.values.join() !== values.join(),
       );

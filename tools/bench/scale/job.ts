@@ -1,7 +1,7 @@
 // Runs one measurement in its own process and prints its stages as JSON: job.js KIND RECORDS FILE [STATE].
 // Needs Linux.
 import { claimsOf } from '../../../src/data/base/claims.js';
-import { memoryBases } from '../../../src/data/base/memory-bases.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -79,7 +79,6 @@ async function bank(): Promise<void> {
   await done('statistics', own.statisticsCommitment('aggregate'));
   await done('1,000 symbols of the sketch', keyed.sketch.symbols(0, 1000));
   await done('digest of items', keyed.digest.of().digest);
-  await done('common records as objects, for the result', common.entries.length);
 }
 
 if (kind === 'write') await writePayments(file, records, state === 'next');

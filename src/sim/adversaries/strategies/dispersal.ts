@@ -75,8 +75,7 @@ export const splitSlices = defineAdversary({
   description:
     'deals twice under one draft, and sends each half of the banks slices of a different dispersal',
   attack: replaceDealing((read, context) => {
-    const { dataset, secrets } = context;
-    const other = new OtherEntropy(dataset, secrets.vault, ownDataPlace(context));
+    const other = new OtherEntropy(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
     const halves = drawHonestHalf(context);
     return (receiver) => {

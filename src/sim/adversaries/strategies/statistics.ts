@@ -149,9 +149,8 @@ class OtherFigures extends OwnData {
 }
 
 const dealOtherFigures = replaceDealing((read, context) => {
-  const { dataset, secrets } = context;
   const { header, fragments } = dealFrom(
-    new OtherFigures(dataset, secrets.vault, ownDataPlace(context)),
+    new OtherFigures(ownData(context).claims, context.secrets.vault, ownDataPlace(context)),
     read,
     context,
   );

@@ -46,13 +46,13 @@ export function decodeDraft(
   // Decoding needs only this part of the epoch's context. The rest is private to the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = verifyDraftProofs(context, draft);
-  const { base } = bank;
+  const base = bank.startedBase;
   return opened && base && decodeVerifiedDraft({ ...context, own: { base } }, wholeDraft(draft, { bank }), opened);
 }
 
 /** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
-  return new OwnData(claimsOf(context.bank.base!, context.dataset), context.secrets.vault, ownDataPlace(context));
+  return new OwnData(claimsOf(context.bank.startedBase!, context.dataset), context.secrets.vault, ownDataPlace(context));
 }
 
 /** Returns the scope (bank, epoch and run) in which the core currently uses its records. */
