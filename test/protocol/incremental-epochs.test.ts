@@ -41,9 +41,12 @@ const profiles = [
 
 /** Runs the next epoch, in which each bank starts with a whole dataset or with claims. */
 function runEpoch(net: Net, inputs: readonly (Dataset | Claims)[], onStarted = () => {}) {
-  const { epoch } = net.banks[0]!.chain;
+  const { epoch } = net.banks[0]!.next;
   for (const [bank, input] of inputs.entries())
-    net.input(bank, input instanceof Dataset ? { type: 'start', dataset: input } : { type: 'start', claims: input });
+    net.input(
+      bank,
+      input instanceof Dataset ? { type: 'start', dataset: input } : { type: 'start', claims: input },
+    );
   onStarted();
   const sealedAt = (bank: number) => net.output(bank, 'sealed').find((output) => output.epoch === epoch);
   net.run(200_000, () => BANKS.every(sealedAt));
@@ -95,7 +98,10 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
 
   it("never send or deal the base's version", () => {
     const net = afterFirstEpoch();
-    const [sealed] = runEpoch(net, [{ 3: 31, 5: 51 }, { 5: 51 }, {}, {}].map((each) => datasetWith(each)));
+    const [sealed] = runEpoch(
+      net,
+      [{ 3: 31, 5: 51 }, { 5: 51 }, {}, {}].map((each) => datasetWith(each)),
+    );
     expect(sealed!.table!.rows.map(({ baseVersion }) => baseVersion).sort()).toEqual([1, 2]);
     expect(sealed!.seal.unopened).toEqual([0, 0, 0, 0]);
     expect(net.packets('records')).toEqual([]);
@@ -105,8 +111,10 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
   it('bring the common records and removals to a bank that is left out', () => {
     let leftOut = -1;
     const isOffer = (type: string) => type === 'commitment' || type === 'inclusion-request';
-    const net = afterFirstEpoch({ delay: ({ from, message }) => (from === leftOut && isOffer(message.type) ? null : 100) });
-    leftOut = net.leader(1);
+    const net = afterFirstEpoch({
+      delay: ({ from, message }) => (from === leftOut && isOffer(message.type) ? null : 100),
+    });
+    leftOut = net.banks[0]!.next.schedule[1]!;
     const changesOf = (bank: number): Changes =>
       bank === leftOut ? { 1: 11, 3: null, 8: null, 9: 91 } : { 1: 11, 2: null, 3: null, 4: 41, 20: 5 };
     const sealed = runEpoch(
@@ -124,7 +132,9 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     const base = net.banks[3]!.base!;
     const target = tableWith().entries.find(({ values }) => values[0] === 5n)!;
     const forged = datasetWith({ [key]: amount });
-    const records = forged.subset(forged.rows.filter((row) => forged.store.entry(row).values[0] === BigInt(key)));
+    const records = forged.subset(
+      forged.rows.filter((row) => forged.store.entry(row).values[0] === BigInt(key)),
+    );
     let isStarting = true;
     const find: Base['find'] = (digest) => base.find(isStarting ? target.keyDigest : digest);
     const lying = new Proxy(base, {
@@ -173,7 +183,7 @@ describe('a Byzantine bank is no input', async () => {
   ])('if it removes %s', (_, number, view) => {
     const net = new Net(fixture);
     runEpoch(net, tables);
-    const byzantine = net.leader(view);
+    const byzantine = net.banks[0]!.next.schedule[view]!;
     const claims = { ...claimsOf(net.banks[byzantine]!.base!, tables[0]!), removed: Uint32Array.of(number) };
     const sealed = runEpoch(
       net,
@@ -187,7 +197,8 @@ describe('a Byzantine bank is no input', async () => {
     const base = new Uint8Array(32);
     const tamper: NonNullable<NetOptions['byzantine']>[number] = (packet) => {
       const { from, message } = packet;
-      if (from !== byzantine || (message.type !== 'commitment' && message.type !== 'inclusion-request')) return [packet];
+      if (from !== byzantine || (message.type !== 'commitment' && message.type !== 'inclusion-request'))
+        return [packet];
       if (message.type === 'inclusion-request') return [];
       const changed = { ...message.commitment, base };
       const commitment = { ...changed, signature: fixture.sign(from, commitmentStatement(changed)) };
@@ -195,8 +206,8 @@ describe('a Byzantine bank is no input', async () => {
     };
     const net = new Net(fixture, { byzantine: BANKS.map(() => tamper) });
     runEpoch(net, tables);
-    byzantine = net.leader(1);
-    const sealed = runEpoch(net, tables)[net.leader(0)]!;
+    byzantine = net.banks[0]!.next.schedule[1]!;
+    const sealed = runEpoch(net, tables)[(byzantine + 1) % 4]!;
     expect(sealed.inputs).not.toContain(byzantine);
     expect(sealed.seal.header.slot.view).toBe(0);
     expect(sealed.draft!.commitments.some((commitment) => equalBytes(commitment.base, base))).toBe(false);

@@ -23,7 +23,9 @@ export interface NumberedClaims extends Claims {
 /** Looks up the claimed records in the base. */
 export function numberClaims({ base, records, removed }: Claims): NumberedClaims {
   const replaced =
-    base.summary.rows === 0 ? null : records.rows.map((row) => base.find(plainKeyDigestAt(records, row))?.number ?? 0);
+    base.summary.rows === 0
+      ? null
+      : records.rows.map((row) => base.find(plainKeyDigestAt(records, row))?.number ?? 0);
   return { base, records, removed, replaced };
 }
 

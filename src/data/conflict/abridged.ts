@@ -4,9 +4,9 @@
  * canonical: only the restored table and its digest count.
  */
 
-import { isBaseRowId } from './base-version.js';
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
+import { isBaseRowId } from './base-version.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
 import {
   type ConflictRow,
@@ -148,7 +148,8 @@ export function restoreTable(
       if (column[position] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');
       return held(id) ?? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
     });
-    const prefix = (isShown: boolean, v: number) => (isShown || v + 1 === baseVersion ? null : reader.bytes(Math.ceil(first / 8), 'first bits'));
+    const prefix = (isShown: boolean, v: number) =>
+      isShown || v + 1 === baseVersion ? null : reader.bytes(Math.ceil(first / 8), 'first bits');
     const prefixes = first === 0 ? null : { bits: first, values: shown.map(prefix) };
     const classification = classify(column, rule);
     return { id, column, ...(baseVersion > 0 && { baseVersion }), digests, prefixes, classification };

@@ -5,7 +5,6 @@
  * decides which digests the table shows. The construction is our own; see docs/reference/protocol.md.
  */
 
-import { isBaseRowId, isReserved } from './base-version.js';
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -17,6 +16,7 @@ import {
   varint,
   type Writer,
 } from '../../crypto/encoding/encoding.js';
+import { isBaseRowId, isReserved } from './base-version.js';
 import {
   type ConflictRow,
   type ConflictTable,
@@ -181,7 +181,14 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     if (usual !== largestGroup(column, versions) || !isCanonicalNumbering(column, versions)) refuse();
     const digests = new Array<null>(versions).fill(null);
     const classification = classify(column, rule);
-    return { id: rowId, column, ...(baseVersion > 0 && { baseVersion }), digests, prefixes: null, classification };
+    return {
+      id: rowId,
+      column,
+      ...(baseVersion > 0 && { baseVersion }),
+      digests,
+      prefixes: null,
+      classification,
+    };
   };
 
   const rows = list<ConflictRow>({ write: writeRow, read: readRow }, maxRows, 'conflict rows');
@@ -213,7 +220,9 @@ function readDigests(reader: Reader, row: MutableRow, shown: readonly boolean[],
   const { offset } = reader;
   const refuse = (): never =>
     encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'withheld digests', offset });
-  row.digests = shown.map((isShown, v) => (isShown && v + 1 !== row.baseVersion ? digest.read(reader) : null));
+  row.digests = shown.map((isShown, v) =>
+    isShown && v + 1 !== row.baseVersion ? digest.read(reader) : null,
+  );
   // The reserved digest would let a leader list a bank that removed the key as the holder of a version.
   if (row.digests.some((each) => each !== null && isReserved(row.id, each))) refuse();
   if (areMinimalPrefixes(row, null, shown, rule)) return;

@@ -89,7 +89,8 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   const eligibleHolders = ({ column, digests, baseVersion }: ConflictRow): number[][] => {
     const eligible: number[][] = digests.map(() => []);
     for (const [input, version] of column.entries())
-      if (version === baseVersion || (version > 0 && remaining[input]! > 0)) eligible[version - 1]!.push(input);
+      if (version === baseVersion || (version > 0 && remaining[input]! > 0))
+        eligible[version - 1]!.push(input);
     return eligible;
   };
   const charge = (inputs: readonly number[]): void => {
@@ -107,7 +108,9 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
         closed.set(row, 'rate-limit');
         continue;
       }
-      const rowDealers = eligible.map((holders, v) => (v + 1 === row.baseVersion ? [] : holders.slice(0, faults + 1)));
+      const rowDealers = eligible.map((holders, v) =>
+        v + 1 === row.baseVersion ? [] : holders.slice(0, faults + 1),
+      );
       dealers.set(row, rowDealers);
       charge(rowDealers.flat());
     } else if (classification.support < 2 * faults + 1 && classification.winner !== row.baseVersion) {

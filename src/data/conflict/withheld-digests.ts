@@ -1,5 +1,5 @@
-import { isReserved } from './base-version.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { isReserved } from './base-version.js';
 import { type ConflictRow, type DigestPrefixes, VERSION_DIGEST_LENGTH } from './conflict-row.js';
 import type { DisclosurePlan } from './disclosure.js';
 import { type ClassRule, classify, isOpened, type KeyClassification } from './key-class.js';

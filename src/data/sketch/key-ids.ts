@@ -48,7 +48,10 @@ export class KeyIds {
   /** Compares the ids at two positions in byte order. */
   compare(a: number, b: number): number {
     const lanes = this.#lanes;
-    return this.prefix(a) - this.prefix(b) || swapBytes(lanes[ITEM_LANES * a + 1]!) - swapBytes(lanes[ITEM_LANES * b + 1]!);
+    return (
+      this.prefix(a) - this.prefix(b) ||
+      swapBytes(lanes[ITEM_LANES * a + 1]!) - swapBytes(lanes[ITEM_LANES * b + 1]!)
+    );
   }
 
   /** Returns the slot of the item with this id, or the empty slot where it would go. */

@@ -1,6 +1,6 @@
-import type { NumberedClaims } from '../base/numbered-claims.js';
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
+import type { NumberedClaims } from '../base/numbered-claims.js';
 import { copyInto, DIGEST, type DigestBlock } from '../records/record-store.js';
 import {
   HASH_LANES,
@@ -30,7 +30,10 @@ export class ItemTable {
   #slots: Int32Array;
 
   /** @param capacity the initial capacity in items */
-  constructor(capacity: number, private readonly key: ItemHasher) {
+  constructor(
+    capacity: number,
+    private readonly key: ItemHasher,
+  ) {
     const { width } = key;
     this.width = width;
     const allocated = Math.max(8, capacity);
@@ -63,7 +66,8 @@ export class ItemTable {
   /** Writes the bytes of the item at `position` into `memory` at offset `to`. */
   write(position: number, memory: Uint8Array, to: number): void {
     const { lanes, width } = this;
-    for (let i = 0; i < 4 * width; i++) memory[to + i] = lanes[position * width + (i >>> 2)]! >>> (8 * (i & 3));
+    for (let i = 0; i < 4 * width; i++)
+      memory[to + i] = lanes[position * width + (i >>> 2)]! >>> (8 * (i & 3));
   }
 
   /** Returns the slot that holds the item, or the empty slot where it would go. */
@@ -139,7 +143,10 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
    * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
    * @internal
    */
-  static fromClaims(key: SketchKey, { records: { store, rows }, replaced, removed }: NumberedClaims): SketchItems {
+  static fromClaims(
+    key: SketchKey,
+    { records: { store, rows }, replaced, removed }: NumberedClaims,
+  ): SketchItems {
     let last: DigestBlock | undefined;
     let keys: DataView;
     let records: DataView;

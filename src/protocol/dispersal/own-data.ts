@@ -15,7 +15,13 @@ import * as merkle from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import type { Base } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
-import { claimCount, claimsRoot, type NumberedClaims, numberClaims, tableStatistics } from '../../data/base/numbered-claims.js';
+import {
+  claimCount,
+  claimsRoot,
+  type NumberedClaims,
+  numberClaims,
+  tableStatistics,
+} from '../../data/base/numbered-claims.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { copyDigest } from '../../data/records/records-root.js';
@@ -92,11 +98,7 @@ export class OwnData implements Erasable {
   #longestRecord: number | null = null;
 
   /** @param vault the bank's 32-byte secret for salts and blinding factors; it is not retained */
-  constructor(
-    claims: Claims,
-    vault: Uint8Array,
-    { consortiumId, bank, epoch, run = 0 }: OwnDataScope,
-  ) {
+  constructor(claims: Claims, vault: Uint8Array, { consortiumId, bank, epoch, run = 0 }: OwnDataScope) {
     const root = claimsRoot(claims);
     const scope = [consortiumId, uint64(bank), uint64(epoch)];
     this.run = run;
@@ -158,7 +160,10 @@ export class OwnData implements Erasable {
   /** Returns the length in bytes of the longest record, in canonical form, of the base and the claims. */
   longestRecord(): number {
     const { store, rows } = this.claims.records;
-    this.#longestRecord ??= rows.reduce((longest, row) => Math.max(longest, store.bytes(row).length), this.base.longestRecord);
+    this.#longestRecord ??= rows.reduce(
+      (longest, row) => Math.max(longest, store.bytes(row).length),
+      this.base.longestRecord,
+    );
     return this.#longestRecord;
   }
 
@@ -201,8 +206,7 @@ export class OwnData implements Erasable {
    */
   common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonClaims {
     const keyed = this.keyed(sketchKey);
-    if (!this.#common?.matches(keyed, excluded))
-      this.#common = new CommonClaims(keyed, excluded);
+    if (!this.#common?.matches(keyed, excluded)) this.#common = new CommonClaims(keyed, excluded);
     return this.#common;
   }
 
@@ -257,4 +261,3 @@ export class OwnData implements Erasable {
     return leaves;
   }
 }
-

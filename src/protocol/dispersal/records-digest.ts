@@ -1,9 +1,9 @@
 import { compareBytes, concatBytes, fromHex, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { DIGEST } from '../../data/records/record-store.js';
 import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
-import { DIGEST } from '../../data/records/record-store.js';
 import { runParts } from '../signing/run.js';
 
 /**
@@ -69,7 +69,9 @@ export class RecordsDigest {
     const parts = digests.slice();
     for (const [bucket, ids] of changed) {
       const gone = new Set(ids.map((id) => this.ids.find(id)));
-      const kept = [...positions.subarray(starts[bucket], starts[bucket + 1])].filter((position) => !gone.has(position));
+      const kept = [...positions.subarray(starts[bucket], starts[bucket + 1])].filter(
+        (position) => !gone.has(position),
+      );
       const others = ids.flatMap((id) => {
         const version = differences.get(id);
         return version ? [concatBytes(fromHex(id), version)] : [];
@@ -89,7 +91,8 @@ export class RecordsDigest {
     const { items, ids } = this;
     // A counting sort puts the items into their buckets without an object for any of them.
     const starts = new Uint32Array(2 ** bits + 1);
-    for (let position = 0; position < items.size; position++) starts[bucketOf(ids.prefix(position), bits) + 1]!++;
+    for (let position = 0; position < items.size; position++)
+      starts[bucketOf(ids.prefix(position), bits) + 1]!++;
     for (let bucket = 1; bucket < starts.length; bucket++) starts[bucket]! += starts[bucket - 1]!;
     const positions = new Uint32Array(items.size);
     const next = starts.slice();

@@ -1,7 +1,5 @@
 /** The plaintext of a dispersal: the opened records with their Merkle proof, and its validation. */
 
-import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
-import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
@@ -20,6 +18,8 @@ import { scalar } from '../../crypto/groups/scalars.js';
 import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
 import { verifyMultiproof } from '../../crypto/merkle/verify.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
+import { isBaseRowId } from '../../data/conflict/base-version.js';
+import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
 import {
   decodeWireRecord,
   MAX_WIRE_RECORD_BYTES,

@@ -1,7 +1,7 @@
-import { fitsBase } from '../../data/base/numbered-claims.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { addShares } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Slice } from '../../crypto/slices/slices.js';
+import { fitsBase } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';

@@ -9,11 +9,11 @@
  * 3. The executors sign the result, and 2f + 1 equal votes form the seal (`SealBuilder`).
  */
 
-import { baseEntry } from '../../data/base/numbered-claims.js';
-import { usesBaseVersion } from '../../data/conflict/disclosure.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
+import { baseEntry } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { usesBaseVersion } from '../../data/conflict/disclosure.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';

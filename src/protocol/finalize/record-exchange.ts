@@ -220,7 +220,8 @@ export class RecordExchange {
     const served = [...this.#served].flatMap(([id, each]) => (this.#recordFor(bank, id) ? [each] : []));
     const entitlement = { count: served.length, bytes: sizeOf(served) };
     if (!this.read.draft.header.inputs.includes(bank)) {
-      const { store, rows } = own.common(this.read.newView.sketchKey, new Set(this.read.rows.keys())).claims.records;
+      const { store, rows } = own.common(this.read.newView.sketchKey, new Set(this.read.rows.keys())).claims
+        .records;
       entitlement.count += rows.length;
       for (const row of rows) entitlement.bytes += store.bytes(row).length + oprfElementBytes(manifest);
     }

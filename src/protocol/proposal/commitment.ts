@@ -1,5 +1,4 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Base } from '../../data/base/base.js';
 import {
   type Codec,
   encode,
@@ -10,6 +9,7 @@ import {
   varint,
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
+import type { Base } from '../../data/base/base.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   type OverrideSet,

@@ -1,11 +1,9 @@
-import type { Base, BaseRow } from '../../data/base/base.js';
-import { baseRowOf } from '../../data/base/numbered-claims.js';
-import { claimIn, isBaseRowId } from '../../data/conflict/base-version.js';
-import { SketchKey } from '../../data/sketch/sketch-key.js';
-import { keyDigest } from '../../data/records/record.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Base, BaseRow } from '../../data/base/base.js';
+import { baseRowOf } from '../../data/base/numbered-claims.js';
+import { claimIn, isBaseRowId } from '../../data/conflict/base-version.js';
 import {
   type ConflictRow,
   type ConflictTable,
@@ -15,6 +13,8 @@ import {
 import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
 import { readOverride } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
+import { keyDigest } from '../../data/records/record.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
 import type { Claims } from '../dispersal/slice-header.js';
@@ -119,7 +119,12 @@ export function overridesUnder(
   const { key } = own.keyed(newView.sketchKey);
   const placed = overrideSetIn(draft)?.overrides.flatMap((override) => {
     const { keyDigest: digest, values } = readOverride(manifest.schema, override);
-    const baseRow = own.base.find(keyDigest(manifest.schema, values.map((value) => value ?? null)));
+    const baseRow = own.base.find(
+      keyDigest(
+        manifest.schema,
+        values.map((value) => value ?? null),
+      ),
+    );
     // Under the `private` profile, an override with a wrong OPRF element names no key.
     if (baseRow && !equalBytes(baseRow.keyDigest, digest)) return [];
     const row = rows.get(toHex(baseRow ? key.baseRowId(baseRow.number) : key.keyId(digest)));

@@ -1,7 +1,7 @@
-import { claimIn } from '../../data/conflict/base-version.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { restoreTable } from '../../data/conflict/abridged.js';
+import { claimIn } from '../../data/conflict/base-version.js';
 import { checkColumn, encodeConflictTable, VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
@@ -11,7 +11,12 @@ import { runOf } from '../signing/run.js';
 import { LAST_DRAFT_INDEX } from '../signing/slot.js';
 import type { DraftMessage } from '../wire/messages.js';
 import type { NonAttester } from './attestations.js';
-import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
+import {
+  commitmentStatement,
+  isCommitmentFor,
+  type SignedCommitment,
+  verifyCommitment,
+} from './commitment.js';
 import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from './decoded-draft.js';
 import {
   classRule,
@@ -78,7 +83,8 @@ export function checkDraft(
   if (!matchesHeader(draft)) return 'header-mismatch';
   if (draft.commitments.some((input) => runOf(input) !== runOf(header))) return 'mixed-runs';
   for (const input of draft.commitments) {
-    if (!isCommitmentFor(input, chain.epoch, own.base) || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
+    if (!isCommitmentFor(input, chain.epoch, own.base) || !verifyCommitment(manifest, suite, input))
+      return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
@@ -93,8 +99,7 @@ export function checkDraft(
   // A draft cannot describe a record whose key id collides with another. If all inputs had that record, it
   // would be missing from the result.
   if (keyed.colliding.length > 0 && !header.includedByRequest.includes(self)) return 'ids-collide';
-  if (checkColumn(decoded.table, column, (id) => keyed.holding(id)))
-    return 'column-wrong';
+  if (checkColumn(decoded.table, column, (id) => keyed.holding(id))) return 'column-wrong';
   const common = own.common(newView.sketchKey, new Set(decoded.rows.keys()));
   const salt = draftSalt(draft.saltProof);
   const root = saltedRoot(salt, common.root);

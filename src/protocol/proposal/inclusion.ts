@@ -11,9 +11,9 @@
  * Byzantine banks that withhold their requests together cost a view at most two drafts.
  */
 
-import { claimIn } from '../../data/conflict/base-version.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { claimIn } from '../../data/conflict/base-version.js';
 import { type ConflictRow, KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { Sketch } from '../../data/sketch/sketch.js';
@@ -35,7 +35,12 @@ import { runOf } from '../signing/run.js';
 import { compareSlots } from '../signing/slot.js';
 import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
 import { inclusionRequestStatement } from '../wire/statements.js';
-import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
+import {
+  commitmentStatement,
+  isCommitmentFor,
+  type SignedCommitment,
+  verifyCommitment,
+} from './commitment.js';
 import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
 import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from './draft.js';
 import { isValidOffer } from './overrides.js';

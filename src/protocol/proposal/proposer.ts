@@ -1,5 +1,5 @@
-import { tableSize } from '../../data/base/claims.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { tableSize } from '../../data/base/claims.js';
 import { abridgeTable } from '../../data/conflict/abridged.js';
 import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
@@ -18,7 +18,12 @@ import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages
 import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
 import { AttestationTally, type EpochConsensus, verifyAttestations } from './attestations.js';
 import type { Attester } from './attester.js';
-import { commitmentStatement, isCommitmentFor, type SignedCommitment, verifyCommitment } from './commitment.js';
+import {
+  commitmentStatement,
+  isCommitmentFor,
+  type SignedCommitment,
+  verifyCommitment,
+} from './commitment.js';
 import {
   agreedValue,
   classRule,
@@ -145,7 +150,8 @@ export class Proposer {
   onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
     const { manifest, suite, chain, own } = this.context;
     const { commitment, sketch } = message;
-    if (commitment.bank !== from || !isCommitmentFor(commitment, chain.epoch, own.base) || sketch.part !== 0) return false;
+    if (commitment.bank !== from || !isCommitmentFor(commitment, chain.epoch, own.base) || sketch.part !== 0)
+      return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!isValidOffer(this.context, commitment)) return false;

@@ -6,10 +6,10 @@
  * both sides compute, and the leader must reveal its own symbols to get more.
  */
 
-import type { Base } from '../../data/base/base.js';
-import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { Base } from '../../data/base/base.js';
+import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import {
   buildConflictTable,
   type ConflictRow,

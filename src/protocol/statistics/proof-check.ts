@@ -1,4 +1,3 @@
-import { baseEntry } from '../../data/base/numbered-claims.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -11,6 +10,7 @@ import {
   rowCommitment,
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
+import { baseEntry } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
@@ -147,7 +147,9 @@ export function proofStatuses(
       commitments.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
     return commitments.get(entry)!;
   };
-  const baseEntries = new Map([...read.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]));
+  const baseEntries = new Map(
+    [...read.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]),
+  );
   const recordOf = ({ row, version }: HeldRow): Entry | null | undefined =>
     version === row.baseVersion ? baseEntries.get(row) : versions.get(row)?.[version - 1];
   const stateOf = (signedDigest: Uint8Array | undefined, named: readonly HeldRow[]): ProofStatus['state'] => {

@@ -1,8 +1,8 @@
-import { claimIn } from '../../data/conflict/base-version.js';
 import { joinBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
+import { claimIn } from '../../data/conflict/base-version.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { forEachNumber } from '../../data/records/number-columns.js';

@@ -22,18 +22,27 @@ const holdings = (text: string): Holdings =>
   [...text].map((each) => (each === '-' ? null : each === 'B' ? RESERVED_DIGEST : digest(Number(each))));
 const ruleOf = (faults: number, rateLimit = 100) =>
   ({ faults, absence: 'vote', disclosure: { minHolders: 2 * faults + 1, rateLimit } }) as const;
-const tableOf = (text: string, rule = ruleOf(1)) => buildConflictTable(text.length, [[ID, holdings(text)]], rule);
+const tableOf = (text: string, rule = ruleOf(1)) =>
+  buildConflictTable(text.length, [[ID, holdings(text)]], rule);
 
 describe("the id of a base's row", () => {
   it('names its number under this sketch key alone, and never a new key', () => {
     const other = new SketchKey(new Uint8Array(32).fill(2));
     fc.assert(
-      fc.property(fc.nat(2 ** 32 - 1), fc.uint8Array({ minLength: 32, maxLength: 32 }), (number, keyDigest) => {
-        const id = key.baseRowId(number);
-        expect([isBaseRowId(id), key.baseRowNumber(id), other.baseRowNumber(id)]).toEqual([true, number, null]);
-        const newId = key.keyId(keyDigest);
-        expect([isBaseRowId(newId), key.baseRowNumber(newId)]).toEqual([false, null]);
-      }),
+      fc.property(
+        fc.nat(2 ** 32 - 1),
+        fc.uint8Array({ minLength: 32, maxLength: 32 }),
+        (number, keyDigest) => {
+          const id = key.baseRowId(number);
+          expect([isBaseRowId(id), key.baseRowNumber(id), other.baseRowNumber(id)]).toEqual([
+            true,
+            number,
+            null,
+          ]);
+          const newId = key.keyId(keyDigest);
+          expect([isBaseRowId(newId), key.baseRowNumber(newId)]).toEqual([false, null]);
+        },
+      ),
     );
   });
 });
@@ -41,7 +50,9 @@ describe("the id of a base's row", () => {
 describe("a table with the base's version", () => {
   it('survives both encodings, passes every check, and gives back the claims', () => {
     const rule = ruleOf(2);
-    const texts = fc.array(fc.constantFrom(...'BB112-'), { minLength: 7, maxLength: 7 }).map((each) => each.join(''));
+    const texts = fc
+      .array(fc.constantFrom(...'BB112-'), { minLength: 7, maxLength: 7 })
+      .map((each) => each.join(''));
     fc.assert(
       fc.property(texts, (text) => {
         const table = tableOf(text, rule);
@@ -73,7 +84,10 @@ describe("a table with the base's version", () => {
     const table = tableOf('1112');
     const [row] = table.rows;
     expect(mayBeVersion(row!, 2, RESERVED_DIGEST)).toBe(false);
-    const forged = encodeConflictTable({ ...table, rows: [{ ...row!, digests: [RESERVED_DIGEST, null] }] }, ruleOf(1));
+    const forged = encodeConflictTable(
+      { ...table, rows: [{ ...row!, digests: [RESERVED_DIGEST, null] }] },
+      ruleOf(1),
+    );
     expect(() => decode(conflictTableCodec(4, ruleOf(1), 1), forged)).toThrow(/canonical/);
   });
 

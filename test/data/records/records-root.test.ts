@@ -73,6 +73,8 @@ it.each([4095, 4096, 20_000])(
     const digests = Array.from({ length }, (_, i) => joinBytes([new Uint8Array(24), uint64(i)]));
     const entries = digests.map((digest) => ({ keyDigest: digest, digest }));
     const block = { first: 0, keyDigests: joinBytes(digests), digests: joinBytes(digests) };
-    expect(recordsRoot({ digestsAround: () => block }, Uint32Array.from(digests.keys()))).toEqual(specified(entries));
+    expect(recordsRoot({ digestsAround: () => block }, Uint32Array.from(digests.keys()))).toEqual(
+      specified(entries),
+    );
   },
 );

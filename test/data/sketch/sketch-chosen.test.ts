@@ -23,8 +23,7 @@ function placed(
   under.hashItem(lanes, 0, itemHash);
   const cursors = new Cursors(1);
   const mapped: number[] = [];
-  for (cursors.start(0, itemHash); cursors.next[0]! < AIM; cursors.advance(0))
-    mapped.push(cursors.next[0]!);
+  for (cursors.start(0, itemHash); cursors.next[0]! < AIM; cursors.advance(0)) mapped.push(cursors.next[0]!);
   return { itemHash, symbols: mapped.join() };
 }
 

@@ -1,6 +1,5 @@
 // Attacks on an epoch under the `private` profile. Each asserts what must hold for the honest banks.
 
-import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import assert from 'node:assert/strict';
 import { concatBytes } from '@noble/hashes/utils.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -29,6 +28,7 @@ import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import { type Attacks, once } from './attack.js';
 import {
   type Carry,
@@ -212,7 +212,11 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       assert.notDeepEqual(forged!.digest, entry.digest);
     },
     'payloads with other OPRF elements, or none'() {
-      const own = new OwnData(wholeClaims(withOutputs(datasetsOf(ROWS)[0]!)), MADE_UP, ownDataScope(manifest, 0, 0));
+      const own = new OwnData(
+        wholeClaims(withOutputs(datasetsOf(ROWS)[0]!)),
+        MADE_UP,
+        ownDataScope(manifest, 0, 0),
+      );
       const {
         records: [opened],
         items,
@@ -224,7 +228,8 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
           {
             bank: 0,
             epoch: 0,
-            base: own.base.summary.root, dataRoot: own.dataRoot(),
+            base: own.base.summary.root,
+            dataRoot: own.dataRoot(),
             records: ROWS.length,
             statistics: own.statisticsCommitment('none'),
           },
@@ -251,7 +256,14 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       );
       const own = new OwnData(wholeClaims(dataset), MADE_UP, ownDataScope(manifest, 0, 0));
       const statistics = own.statisticsCommitment('none');
-      const commitment = { bank: 0, epoch: 0, base: own.base.summary.root, dataRoot: own.dataRoot(), records: 2, statistics };
+      const commitment = {
+        bank: 0,
+        epoch: 0,
+        base: own.base.summary.root,
+        dataRoot: own.dataRoot(),
+        records: 2,
+        statistics,
+      };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
       const [short, long] = [0, 1].map((k) => {
         const { fragments } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(outputOf(k))] });

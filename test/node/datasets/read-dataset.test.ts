@@ -1,4 +1,3 @@
-import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +14,7 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
 import type { ReadTable } from '../../../src/sources/table/table-loader.js';
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 
 const schemaOf = (scale: number) =>
   parseSchema({

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
@@ -31,6 +30,7 @@ import { inclusionRequestStatement } from '../../../src/protocol/wire/statements
 import { consortium, type Fixture, Net, sampleDataset } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
@@ -62,7 +62,8 @@ function scripted(twoOpens = false, late = false) {
   const commitment = {
     bank: leader,
     epoch: 0,
-    base: own.base.summary.root, dataRoot: own.dataRoot(),
+    base: own.base.summary.root,
+    dataRoot: own.dataRoot(),
     records: same.size,
     statistics: own.statisticsCommitment('none'),
   };
@@ -316,9 +317,14 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
       const c = {
         bank: b,
         epoch: 0,
-        base: wholeClaims(same).base.summary.root, dataRoot: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
+        base: wholeClaims(same).base.summary.root,
+        dataRoot: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).dataRoot(),
         records: same.size,
-        statistics: new OwnData(wholeClaims(same), secrets[b]!.vault, placeOf(fixture, b, 0)).statisticsCommitment('none'),
+        statistics: new OwnData(
+          wholeClaims(same),
+          secrets[b]!.vault,
+          placeOf(fixture, b, 0),
+        ).statisticsCommitment('none'),
       };
       commitments.set(b, { ...c, signature: fixture.sign(b, commitmentStatement(c)) });
     }

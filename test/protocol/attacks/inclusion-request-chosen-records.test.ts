@@ -27,8 +27,7 @@ it('no two keys that a leader lacks make an honest inclusion request unreadable'
     const path: number[] = [];
     const itemHash = new Uint32Array(4);
     key.hashItem(table.lanes, i * table.width, itemHash);
-    for (walk.start(0, itemHash); walk.next[0]! < sharedSymbols; walk.advance(0))
-      path.push(walk.next[0]!);
+    for (walk.start(0, itemHash); walk.next[0]! < sharedSymbols; walk.advance(0)) path.push(walk.next[0]!);
     const twin = seen.get(path.join());
     if (twin !== undefined) pair = [twin, i];
     seen.set(path.join(), i);

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
 import { verifySealedTable } from '../../../src/cli/commands/verify.js';
@@ -26,6 +25,7 @@ import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
 import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';
 import { consortium, Net } from '../fixtures/network.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const attacks = await oprfEpochAttacks();
 const { suite, schema, secrets, datasetsOf, under } = await createPrivateConsortium();
@@ -111,7 +111,8 @@ describe('an epoch with OPRF outputs', () => {
     const said = {
       bank: 0,
       epoch: 0,
-      base: own.base.summary.root, dataRoot: own.dataRoot(),
+      base: own.base.summary.root,
+      dataRoot: own.dataRoot(),
       records: own.claimCount,
       statistics: own.statisticsCommitment('none'),
     };

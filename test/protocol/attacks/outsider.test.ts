@@ -1,11 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
+import { claimsRoot } from '../../../src/data/base/numbered-claims.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { claimsRoot } from '../../../src/data/base/numbered-claims.js';
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import {
   draftSalt,
@@ -19,6 +18,7 @@ import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/proto
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 let fixture: Fixture;
 let seal: Seal;

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { expect, it } from 'vitest';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
@@ -20,6 +19,7 @@ import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-vi
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {
   const fixture = await consortium(7, 2);

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { expect, it } from 'vitest';
 import { fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
@@ -17,6 +16,7 @@ import { commitmentStatement } from '../../../src/protocol/proposal/commitment.j
 import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
 import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const BANK = 1;
 const DRAFT = hash('simulation', utf8('one draft for all'));
@@ -60,7 +60,8 @@ function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
   const commitment = {
     bank: BANK,
     epoch,
-    base: own.base.summary.root, dataRoot: own.dataRoot(),
+    base: own.base.summary.root,
+    dataRoot: own.dataRoot(),
     records: dataset.size,
     statistics: own.statisticsCommitment(mode),
   };

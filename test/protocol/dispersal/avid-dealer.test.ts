@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
@@ -33,6 +32,7 @@ import {
   placeOf,
   SLOT,
 } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const SIZES = [
   [4, 1],
@@ -180,10 +180,20 @@ describe('a dealer', () => {
     const own = ownData(fixture, 1);
     const commitment = commitmentOf(fixture, 1);
     for (const other of [
-      { own: new OwnData(wholeClaims(datasetOf(2)), fixture.secrets[1]!.vault, placeOf(fixture, 1)), commitment },
-      { own: new OwnData(wholeClaims(datasetOf(1)), fixture.secrets[2]!.vault, placeOf(fixture, 1)), commitment },
       {
-        own: new OwnData(wholeClaims(datasetOf(1)), fixture.secrets[1]!.vault, placeOf(fixture, 1, EPOCH + 1)),
+        own: new OwnData(wholeClaims(datasetOf(2)), fixture.secrets[1]!.vault, placeOf(fixture, 1)),
+        commitment,
+      },
+      {
+        own: new OwnData(wholeClaims(datasetOf(1)), fixture.secrets[2]!.vault, placeOf(fixture, 1)),
+        commitment,
+      },
+      {
+        own: new OwnData(
+          wholeClaims(datasetOf(1)),
+          fixture.secrets[1]!.vault,
+          placeOf(fixture, 1, EPOCH + 1),
+        ),
         commitment,
       },
       { own, commitment: { ...commitment, dataRoot: commitmentOf(fixture, 2).dataRoot } },

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
@@ -9,6 +8,7 @@ import { OwnData, type OwnDataScope } from '../../../src/protocol/dispersal/own-
 import { recordLeaf } from '../../../src/protocol/dispersal/slice-payload.js';
 import { sampleDataset } from '../fixtures/network.js';
 import { KEY } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const vault = new Uint8Array(32).fill(7);
 const dataset = sampleDataset({ 3: -5000 }, 50);
@@ -74,7 +74,9 @@ describe('openings', () => {
 
 describe('the data root', () => {
   it('is the same each time, and another for another vault, epoch or record', () => {
-    expect(own.dataRoot()).toEqual(new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).dataRoot());
+    expect(own.dataRoot()).toEqual(
+      new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).dataRoot(),
+    );
     expect(own.dataRoot()).toEqual(own.dataRoot());
     for (const other of [
       new OwnData(wholeClaims(dataset), KEY, at()),
@@ -133,9 +135,9 @@ describe('entropy', () => {
       new OwnData(wholeClaims(dataset), KEY, at()).entropy('payload', KEY),
     ].map(String);
     expect(new Set(made).size).toBe(made.length);
-    expect(String(new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).entropy('payload', KEY))).toBe(
-      made[0],
-    );
+    expect(
+      String(new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).entropy('payload', KEY)),
+    ).toBe(made[0]);
   });
 });
 

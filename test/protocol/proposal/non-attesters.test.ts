@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -26,6 +25,7 @@ import {
 } from '../fixtures/drafting.js';
 import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 import { KEY, placeOf } from '../fixtures/slice-fixture.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 const ALL = [0, 1, 2, 3];
 const SILENT = 3;

@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
@@ -25,6 +24,7 @@ import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { Cluster } from '../../node/cluster.js';
 import { Disk } from '../../node/storage/disk.js';
 import { consortium, type Fixture, LEDGER, Net, sampleDataset } from '../fixtures/network.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 let fixture: Fixture;
@@ -33,7 +33,11 @@ let read: DecodedDraft;
 let slices: AcceptedSlices;
 const SECRET = new Uint8Array(32).fill(7);
 const ownOf = (bank: number) =>
-  new OwnData(wholeClaims(fixture.datasets[bank]!), fixture.secrets[bank]!.vault, ownDataScope(fixture.manifest, bank, 0));
+  new OwnData(
+    wholeClaims(fixture.datasets[bank]!),
+    fixture.secrets[bank]!.vault,
+    ownDataScope(fixture.manifest, bank, 0),
+  );
 
 beforeAll(async () => {
   fixture = await proving();

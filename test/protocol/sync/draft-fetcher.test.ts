@@ -1,4 +1,3 @@
-import { wholeClaims } from '../fixtures/whole-claims.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
@@ -12,6 +11,7 @@ import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
+import { wholeClaims } from '../fixtures/whole-claims.js';
 
 let fixture: Fixture;
 beforeAll(async () => {
@@ -44,7 +44,11 @@ function subject(held: Uint8Array[] = []) {
     chain: genesisChain(manifest),
     self: 0,
     secrets: secret,
-    own: new OwnData(wholeClaims(datasets[0]!), secret.vault, { consortiumId: manifest.consortiumId, bank: 0, epoch: 0 }),
+    own: new OwnData(wholeClaims(datasets[0]!), secret.vault, {
+      consortiumId: manifest.consortiumId,
+      bank: 0,
+      epoch: 0,
+    }),
     sender: new MessageSender(4, 0, outbox),
     outbox,
     wal: new WriteAheadLog({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),

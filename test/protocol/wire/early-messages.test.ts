@@ -71,7 +71,14 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
 it('a message that waits takes as many bytes as it came in, though what is in it takes ten times as many', async () => {
   const fixture = await consortium(4, 1);
   const zeros = (length: number) => new Uint8Array(length);
-  const commitment = { bank: 1, epoch: 0, base: zeros(32), dataRoot: zeros(32), records: 1, statistics: zeros(32) };
+  const commitment = {
+    bank: 1,
+    epoch: 0,
+    base: zeros(32),
+    dataRoot: zeros(32),
+    records: 1,
+    statistics: zeros(32),
+  };
   const request: MessageOf<'inclusion-request'> = {
     ...{
       type: 'inclusion-request',

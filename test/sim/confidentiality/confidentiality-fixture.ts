@@ -1,4 +1,3 @@
-import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { headerCodec, open, type Slice } from '../../../src/crypto/slices/slices.js';
@@ -22,6 +21,7 @@ import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { Message, SlicesMessage } from '../../../src/protocol/wire/messages.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import { requestOf, run, type Setup, suite } from '../run/disputed-fixture.js';
 import { LeakSearch, type Secret, secretsIn, secretsOf } from './leak-search.js';
 

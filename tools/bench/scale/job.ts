@@ -1,9 +1,10 @@
 // Runs one measurement in its own process and prints its stages as JSON: job.js KIND RECORDS FILE [STATE].
 // Needs Linux.
-import { claimsOf } from '../../../src/data/base/claims.js';
-import { memoryBases } from '../../../src/data/base/base-store.js';
+
 import { readFileSync } from 'node:fs';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { readDataset } from '../../../src/node/datasets/read-dataset.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
@@ -68,7 +69,11 @@ async function bank(): Promise<void> {
   if (dataset.size !== records) throw new Error('the table was not read completely');
   await done('read, digested, sorted, on disk', `${unchanged} unchanged`);
   const key = new Uint8Array(32).fill(1);
-  const own = new OwnData(claimsOf(memoryBases(dataset).empty, dataset), key, { consortiumId: key, bank: 0, epoch: 0 });
+  const own = new OwnData(claimsOf(memoryBases(dataset).empty, dataset), key, {
+    consortiumId: key,
+    bank: 0,
+    epoch: 0,
+  });
   await done('root of the records');
   await done('data root', own.dataRoot());
   const keyed = own.keyed(key);

@@ -2,11 +2,11 @@
  * Functions with which an attack reads, alters and signs draft proposals.
  */
 
-import { claimsOf } from '../../../data/base/claims.js';
-import { RESERVED_DIGEST } from '../../../data/conflict/base-version.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
+import { claimsOf } from '../../../data/base/claims.js';
 import { isAbridged } from '../../../data/conflict/abridged.js';
+import { RESERVED_DIGEST } from '../../../data/conflict/base-version.js';
 import {
   buildConflictTable,
   type ConflictRow,
@@ -47,12 +47,18 @@ export function decodeDraft(
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = verifyDraftProofs(context, draft);
   const base = bank.startedBase;
-  return opened && base && decodeVerifiedDraft({ ...context, own: { base } }, wholeDraft(draft, { bank }), opened);
+  return (
+    opened && base && decodeVerifiedDraft({ ...context, own: { base } }, wholeDraft(draft, { bank }), opened)
+  );
 }
 
 /** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
-  return new OwnData(claimsOf(context.bank.startedBase!, context.dataset), context.secrets.vault, ownDataPlace(context));
+  return new OwnData(
+    claimsOf(context.bank.startedBase!, context.dataset),
+    context.secrets.vault,
+    ownDataPlace(context),
+  );
 }
 
 /** Returns the scope (bank, epoch and run) in which the core currently uses its records. */
@@ -135,7 +141,9 @@ export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null
     for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ values[v]![i]!;
     return digest;
   };
-  const digests = row.digests.map((digest, v) => (v + 1 === row.baseVersion ? RESERVED_DIGEST : (digest ?? madeUp(v))));
+  const digests = row.digests.map((digest, v) =>
+    v + 1 === row.baseVersion ? RESERVED_DIGEST : (digest ?? madeUp(v)),
+  );
   return row.column.map((version) => (version === 0 ? null : digests[version - 1]!));
 }
 
