@@ -217,12 +217,9 @@ describe('stored numbers', () => {
       types: { id: 'decimal(9,2)', count: 'decimal(9,2)', amount: 'decimal(9,2)' },
       rows: ['1', '20', '3.25', '21.5'].map((id) => [id, '1', '1.5']),
     });
-    const state = folder.at('zeros.state');
-    for (const unchanged of [0, 4])
-      expect(await readDataset(numbers, () => openSource(name), { state })).toMatchObject({
-        unchanged,
-        notices: [expect.stringMatching(/stored number 21\.50 in line 4 is read as the text "21\.5"; if/)],
-      });
+    expect(await readDataset(numbers, await openSource(name))).toMatchObject({
+      notices: [expect.stringMatching(/stored number 21\.50 in line 4 is read as the text "21\.5"; if/)],
+    });
   });
 
   it.each(FORMS)('are numbered if their rows are equal in %s', async (form) => {
@@ -232,7 +229,7 @@ describe('stored numbers', () => {
     });
     const fields = { id: { type: 'integer' }, n: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } };
     const schema = parseSchema({ ...SCHEMA, key: ['id', 'n'], occurrence: 'n', fields });
-    const { dataset } = await readDataset(schema, () => openSource(name, { schema }));
+    const { dataset } = await readDataset(schema, await openSource(name, { schema }));
     expect(valuesOf(dataset)).toEqual(['7,1,400', '7,2,500', '7,3,500']);
   });
 

@@ -57,7 +57,6 @@ import { exceededLimits, FAILURES, type Failure } from '../result-limits.js';
 interface ReconcileFlags extends RowSelection, DryRunFlags {
   readonly schema: string;
   readonly out: string;
-  readonly state?: string;
   readonly adversary?: readonly Assignment[];
   readonly baseline?: boolean;
   readonly skipBadRows?: boolean;
@@ -100,11 +99,7 @@ export function define(command: Command): void {
     .requiredOption('--schema <schema.json>', 'the fields, key and rules of a record')
     .addOption(asOfOption())
     .addOption(whereOption())
-    .option('--out <directory>', 'directory for the result', DEFAULT_OUT)
-    .option(
-      '--state <directory>',
-      'cache of records and digests, so that the next run parses only changed rows',
-    );
+    .option('--out <directory>', 'directory for the result', DEFAULT_OUT);
   addDryRunOptions(command)
     .option(
       '--baseline',
@@ -174,7 +169,6 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
         schema,
         applySelection(tableFiles(bankFiles, banks, source), schema, flags),
         progress.show,
-        flags.state,
       ),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),

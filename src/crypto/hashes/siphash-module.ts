@@ -1,36 +1,22 @@
 // SipHash-2-4-128 as a WebAssembly module that is written out here, instruction by instruction. Locals 0 to 3 are the paper's
 // v0 to v3. siphash.ts has the same function in plain JavaScript, and uses this module only if both agree on a test input.
 
-import { at, type Code, get, I32, I64, i32, i64, instantiate, plain, repeat, set } from './wasm-code.js';
+import { at, type Code, get, I64, i32, i64, instantiate, plain, set } from './wasm-code.js';
 
-/**
- * The layout of the module's memory, as offsets in 32-bit lanes: the key, the output, the message's length in
- * bytes (`end`, read only by `words`) and the message.
- */
-export const LANE = { key: 8, out: 12, end: 16, message: 18 } as const;
+/** The layout of the module's memory, as offsets in 32-bit lanes: the key, the output and the message. */
+export const LANE = { key: 8, out: 12, message: 16 } as const;
 
-/**
- * The exports of the module: SipHash-2-4-128 for the two message lengths that sketches use, and for any
- * length.
- */
+/** The exports of the module: SipHash-2-4-128 for the two message lengths that sketches use. */
 export interface SipHashModule {
   readonly memory: { readonly buffer: ArrayBuffer };
   /** Hashes a message of 24 bytes. */
   readonly item: () => void;
   /** Hashes a message of 32 bytes. */
   readonly digest: () => void;
-  /**
-   * Hashes a message of whole 64-bit words, whose length in bytes is at `LANE.end`. The caller appends
-   * SipHash's final length word.
-   */
-  readonly words: () => void;
 }
 
-const I32_LOAD = 0x28;
 const I64_LOAD = 0x29;
 const I64_STORE = 0x37;
-const i32IsBelow = plain(0x49);
-const i32Add = plain(0x6a);
 const plus = plain(0x7c);
 const xor = plain(0x85);
 const rotate = plain(0x89);
@@ -71,16 +57,6 @@ const fixed = (words: number): Code[] => [
   absorb(rotate(i64(8 * words), i64(56))),
 ];
 
-const looped = (): Code[] => {
-  // The local that counts the bytes absorbed.
-  const offset = 4;
-  const word = [...get(offset), I64_LOAD, ...at(4 * LANE.message)];
-  const end = [...i32(0), I32_LOAD, ...at(4 * LANE.end)];
-  return [
-    repeat([...absorb(word), ...set(offset, i32Add(get(offset), i32(8)))], i32IsBelow(get(offset), end)),
-  ];
-};
-
 const hashOf = (absorbing: readonly Code[]): Code =>
   [
     ...[0, 1, 2, 3].map((v) => set(v, xor(load(2 * v), load(LANE.key + 2 * (v % 2))))),
@@ -102,15 +78,8 @@ export function sipHashModule(): SipHashModule {
   );
   const of = (name: string, absorbing: readonly Code[]) => ({
     name,
-    locals: [
-      [4, I64],
-      [1, I32],
-    ] as const,
+    locals: [[4, I64]] as const,
     body: hashOf(absorbing),
   });
-  return instantiate(
-    [of('item', fixed(3)), of('digest', fixed(4)), of('words', looped())],
-    1,
-    constants,
-  ) as SipHashModule;
+  return instantiate([of('item', fixed(3)), of('digest', fixed(4))], 1, constants) as SipHashModule;
 }

@@ -87,47 +87,6 @@ function probeOutputs(hash: typeof sipHashLanes): string {
 }
 
 /**
- * Computes SipHash-2-4-128 of many messages under one key. The caller writes each into `message`, which
- * avoids a copy.
- */
-export class SipHasher {
-  /** The buffer for the message, of up to 64,000 bytes. */
-  readonly message: Uint32Array;
-  readonly #lanes: Uint32Array;
-  readonly #out: Int32Array;
-  #words: (() => void) | undefined;
-
-  /** @param key 16 bytes */
-  constructor(key: Uint8Array) {
-    let module: ReturnType<typeof sipHashModule> | undefined;
-    try {
-      module = sipHashModule();
-    } catch {
-      // WebAssembly is unavailable, so the JavaScript implementation is used.
-    }
-    this.#lanes = new Uint32Array(module?.memory.buffer ?? new ArrayBuffer(2 ** 16));
-    this.#lanes.set(sipHashKey(key), LANE.key);
-    this.#out = new Int32Array(this.#lanes.buffer, 4 * LANE.out, 4);
-    this.message = this.#lanes.subarray(LANE.message, LANE.message + 16_000);
-    this.#words = inWebAssembly() ? module?.words : undefined;
-  }
-
-  /**
-   * Hashes the first `words` 64-bit words of `message`, and overwrites the next word. The four returned lanes
-   * are valid until the next call.
-   */
-  hash(words: number): Int32Array {
-    const lanes = this.#lanes;
-    lanes[LANE.message + 2 * words] = 0;
-    lanes[LANE.message + 2 * words + 1] = words << 27;
-    lanes[LANE.end] = 8 * (words + 1);
-    if (this.#words) this.#words();
-    else inJavaScript(lanes.subarray(LANE.key), this.message, 0, 2 * words, lanes.subarray(LANE.out));
-    return this.#out;
-  }
-}
-
-/**
  * SipHash-2-4-128 of a message of any length.
  * @param key 16 bytes
  * @returns 16 bytes

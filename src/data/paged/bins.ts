@@ -2,30 +2,21 @@ import { hashEach } from '../../crypto/hashes/hash.js';
 import { sortByKey } from '../records/key-order.js';
 import { DIGEST } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
-import {
-  copyWords,
-  DIGEST_WORDS,
-  FINGERPRINT_WORDS,
-  GrowableBuffer,
-  type Pages,
-  wordsOf,
-} from './paged-records.js';
+import { copyWords, DIGEST_WORDS, GrowableBuffer, type Pages, wordsOf } from './paged-records.js';
 
 /** The number of bins: one for each possible first byte of a key digest. */
 export const BINS = 256;
 /**
  * The offsets, in 32-bit words, of the parts of a record in a bin. Its layout is: key digest, record digest,
- * fingerprint of the source row, line number, length, and the canonical bytes padded to a whole word.
+ * line number, length, and the canonical bytes padded to a whole word.
  */
-const FINGERPRINT = 2 * DIGEST_WORDS;
-const LINE = FINGERPRINT + FINGERPRINT_WORDS;
+const LINE = 2 * DIGEST_WORDS;
 const LENGTH = LINE + 1;
 const HEAD = LENGTH + 1;
 /** The size at which a bin's buffer is written to a scratch page. */
 const PAGE_BYTES = 2 ** 16;
 /** The number of records that are hashed in one batch. */
 const BATCH = 256;
-const NO_FINGERPRINT = new Int32Array(FINGERPRINT_WORDS);
 
 const wordsFor = (length: number): number => HEAD + ((length + 3) >>> 2);
 
@@ -63,10 +54,9 @@ export class Bins {
   ) {}
 
   /** Adds a record, copying its canonical bytes and those of its key. */
-  add(record: Uint8Array, key: Uint8Array, line: number, fingerprint: Int32Array | null): void {
+  add(record: Uint8Array, key: Uint8Array, line: number): void {
     const batch = this.#batch;
     const at = batch.allocate(4 * wordsFor(record.length)) >>> 2;
-    copyWords(fingerprint ?? NO_FINGERPRINT, 0, batch.words, at + FINGERPRINT, FINGERPRINT_WORDS);
     batch.words[at + LINE] = line;
     batch.words[at + LENGTH] = record.length;
     batch.bytes.set(record, 4 * (at + HEAD));
@@ -135,7 +125,7 @@ export class Bins {
       const { words } = bin.rest;
       copyWords(hashes, DIGEST_WORDS * i, words, to, DIGEST_WORDS);
       copyWords(hashes, DIGEST_WORDS * (BATCH + i), words, to + DIGEST_WORDS, DIGEST_WORDS);
-      copyWords(batch.words, starts[i]! + FINGERPRINT, words, to + FINGERPRINT, length - FINGERPRINT);
+      copyWords(batch.words, starts[i]! + LINE, words, to + LINE, length - LINE);
       bin.count++;
       if (bin.rest.used >= PAGE_BYTES) bin.pages.push(this.scratch.append(bin.rest.drain()));
     }

@@ -1,7 +1,6 @@
 /**
  * Datasets that are larger than memory. This file stores sorted records on pages that the host keeps, and
- * `record-sorter.ts` sorts incoming records onto such pages, reusing the records of rows that have not
- * changed since the previous read.
+ * `record-sorter.ts` sorts incoming records onto such pages.
  */
 
 import {
@@ -30,26 +29,17 @@ export interface Pages {
   read(page: number): Uint8Array;
 }
 
-/**
- * The number of rows in a block. A block takes three pages: key and record digests, offsets and canonical
- * bytes, and fingerprints.
- */
+/** The number of rows in a block. A block takes two pages: key and record digests, and offsets and canonical bytes. */
 const BLOCK_ROWS = 512;
 // The index of each page within its block.
 const DIGESTS = 0;
 const BYTES = 1;
-const FINGERPRINTS = 2;
-/** The number of pages in a block. Each of the three kinds of page is called a column. */
-const COLUMNS = 3;
+/** The number of pages in a block. Each of the two kinds of page is called a column. */
+const COLUMNS = 2;
 /** The number of blocks of each column that are cached in memory. */
 const CACHED_BLOCKS = 16;
 /** The length of a digest in 32-bit words. */
 export const DIGEST_WORDS = DIGEST / 4;
-/**
- * The length in 32-bit words of a fingerprint: a keyed hash of the source row that a record was read from, by
- * which a later read recognises unchanged rows. All zeros means that the record has none.
- */
-export const FINGERPRINT_WORDS = 4;
 
 /** Returns a view of the bytes as 32-bit words, in the machine's byte order. */
 export const wordsOf = (bytes: Uint8Array): Int32Array =>
@@ -121,29 +111,6 @@ export class PagedRecords implements RecordStorage {
     return to + bytes.length;
   }
 
-  /** Returns the fingerprints of all rows. */
-  fingerprints(): Int32Array {
-    const fingerprints = new Int32Array(FINGERPRINT_WORDS * this.size);
-    for (let row = 0; row < this.size; row += BLOCK_ROWS)
-      fingerprints.set(this.#page(row, FINGERPRINTS).words, FINGERPRINT_WORDS * row);
-    return fingerprints;
-  }
-
-  /** Copies the rows from `from` up to `to` to a writer, unchanged. */
-  copy(from: number, to: number, writer: PageWriter): void {
-    for (let row = from; row < to; ) {
-      const count = Math.min(to - row, BLOCK_ROWS - (row % BLOCK_ROWS), writer.freeRows);
-      writer.addRun(
-        this.#page(row, DIGESTS),
-        this.#page(row, BYTES),
-        this.#page(row, FINGERPRINTS),
-        row % BLOCK_ROWS,
-        count,
-      );
-      row += count;
-    }
-  }
-
   #view(row: number): Uint8Array {
     const { bytes, words, first } = this.#page(row, BYTES);
     return bytes.subarray(words[row - first]!, words[row - first + 1]!);
@@ -172,66 +139,34 @@ export class PagedRecords implements RecordStorage {
 export class PageWriter {
   size = 0;
   readonly #digests = new Int32Array(2 * DIGEST_WORDS * BLOCK_ROWS);
-  readonly #fingerprints = new Int32Array(FINGERPRINT_WORDS * BLOCK_ROWS);
   readonly #bytes = new GrowableBuffer();
 
   constructor(private readonly pages: Pages) {
     this.#begin();
   }
 
-  /** The number of rows that still fit in the current block. */
-  get freeRows(): number {
-    return BLOCK_ROWS - (this.size % BLOCK_ROWS);
-  }
-
   /**
    * Appends a record.
-   * @param words holds the key digest, the record digest and the fingerprint, starting at `at`
+   * @param words holds the key digest and the record digest, starting at `at`
    */
   add(words: Int32Array, at: number, record: Uint8Array): void {
     const row = this.size % BLOCK_ROWS;
     copyWords(words, at, this.#digests, DIGEST_WORDS * row, DIGEST_WORDS);
     copyWords(words, at + DIGEST_WORDS, this.#digests, DIGEST_WORDS * (BLOCK_ROWS + row), DIGEST_WORDS);
-    copyWords(words, at + 2 * DIGEST_WORDS, this.#fingerprints, FINGERPRINT_WORDS * row, FINGERPRINT_WORDS);
     const to = this.#bytes.allocate(record.length);
     this.#bytes.bytes.set(record, to);
     this.#bytes.words[row + 1] = to + record.length;
-    this.#added(1);
-  }
-
-  /** Appends consecutive rows of another block. `count` must not exceed {@link freeRows}. */
-  addRun(digests: Page, records: Page, fingerprints: Page, from: number, count: number): void {
-    const row = this.size % BLOCK_ROWS;
-    for (const half of [0, BLOCK_ROWS]) {
-      const at = DIGEST_WORDS * (half + from);
-      this.#digests.set(digests.words.subarray(at, at + DIGEST_WORDS * count), DIGEST_WORDS * (half + row));
-    }
-    this.#fingerprints.set(
-      fingerprints.words.subarray(FINGERPRINT_WORDS * from, FINGERPRINT_WORDS * (from + count)),
-      FINGERPRINT_WORDS * row,
-    );
-    const start = records.words[from]!;
-    const run = records.bytes.subarray(start, records.words[from + count]!);
-    const to = this.#bytes.allocate(run.length);
-    this.#bytes.bytes.set(run, to);
-    for (let i = 1; i <= count; i++) this.#bytes.words[row + i] = to + records.words[from + i]! - start;
-    this.#added(count);
+    if (++this.size % BLOCK_ROWS === 0) this.#flush(BLOCK_ROWS);
   }
 
   end(schema: Schema): PagedRecords {
-    if (this.freeRows < BLOCK_ROWS) this.#flush(BLOCK_ROWS - this.freeRows);
+    if (this.size % BLOCK_ROWS > 0) this.#flush(this.size % BLOCK_ROWS);
     return new PagedRecords(schema, this.pages, this.size);
-  }
-
-  #added(count: number): void {
-    this.size += count;
-    if (this.freeRows === BLOCK_ROWS) this.#flush(BLOCK_ROWS);
   }
 
   #flush(rows: number): void {
     this.pages.append(new Uint8Array(this.#digests.buffer, 0, DIGEST * (BLOCK_ROWS + rows)));
     this.pages.append(this.#bytes.drain());
-    this.pages.append(new Uint8Array(this.#fingerprints.buffer, 0, 4 * FINGERPRINT_WORDS * rows));
     this.#begin();
   }
 

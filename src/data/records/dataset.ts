@@ -416,7 +416,8 @@ function throwKeyUnknown(place: number): never {
   );
 }
 
-function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
+/** Throws {@link DatasetError} `DATASET_DUPLICATE_KEY`. */
+export function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_DUPLICATE_KEY', row, earlier, key, identical },
     `row ${row}: row ${earlier} has the key ${JSON.stringify(key)} too`,

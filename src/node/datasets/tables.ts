@@ -1,5 +1,4 @@
 import { existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -11,7 +10,7 @@ import { openSource } from '../../sources/open.js';
 import type { ReadTable, TableFindings } from '../../sources/table/table-loader.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { sizeOfInput } from '../../system/input.js';
-import { readDataset } from './read-dataset.js';
+import { readDataset, type ScratchOptions } from './read-dataset.js';
 
 /** The result of reading one bank's file: its table or book, or the error. */
 export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile &
@@ -20,19 +19,17 @@ export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile
 /**
  * Reads all files, even if some fail, so that all errors can be fixed in one go.
  * @param onProgress called with a line of progress for each file
- * @param folder the folder that caches each bank's records and digests for the next read
  * @throws `USAGE_INVALID` if two arguments are the same file
  */
 export function readTableFiles(
   schema: Schema,
   files: readonly TableFile[],
   onProgress: (text: string) => void,
-  folder?: string,
+  scratch: ScratchOptions = {},
 ): Promise<TableReadResult[]> {
-  return readEach(files, onProgress, ({ bank, file, dialect }) => {
-    const state = folder === undefined ? undefined : join(folder, `${encodeURIComponent(bank)}.book`);
-    return readDataset(schema, () => openSource(file, { dialect, schema }), { skipBadRows: true, state });
-  });
+  return readEach(files, onProgress, async ({ file, dialect }) =>
+    readDataset(schema, await openSource(file, { dialect, schema }), { ...scratch, skipBadRows: true }),
+  );
 }
 
 /**
@@ -64,8 +61,7 @@ async function readEach<Table extends TableFindings>(
       if (!isUrl(file)) sizeOfInput(splitName(file).from);
       results.push({ ...each, table: await read(each), failure: null });
     } catch (failure) {
-      // A storage failure is not this file's fault, so it is thrown at once. The next file would fail too,
-      // and the `check` command, which uses no cache, could not reproduce the error.
+      // A storage failure is not this file's fault, so it is thrown at once. The next file would fail too.
       if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
       results.push({ ...each, table: null, failure });
     }

@@ -7,6 +7,7 @@ import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
+import type { ScratchOptions } from '../datasets/read-dataset.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
 import type { NodeConfig } from './config.js';
 
@@ -30,8 +31,7 @@ interface ReadContext {
    * so a bank that reads late selects the same day as the others.
    */
   readonly due?: number;
-  /** The folder that caches digests for the next epoch. Without it nothing is written. */
-  readonly cacheFolder?: string;
+  readonly scratch?: ScratchOptions;
 }
 
 function dayBefore(time: number, timeZone: string | undefined, days: number): string {
@@ -109,7 +109,7 @@ export async function readRecords(
 ): Promise<WholeRecords> {
   const { schema } = manifest;
   const { table, expiresAt, isCurrent, expectUnchanged } = locateExport(settings, schema, epoch);
-  const readings = await readTableFiles(schema, [table], () => {}, settings.cacheFolder);
+  const readings = await readTableFiles(schema, [table], () => {}, settings.scratch);
   expectUnchanged();
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
   const policy = {

@@ -1,6 +1,5 @@
 /** Reads a bank's records in the background: from the program's function, or from the source in `node.json`. */
 
-import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, claimsOf } from '../../data/base/claims.js';
@@ -135,8 +134,7 @@ export class RecordReader {
 
   #readExport(epoch: number, due: number, signal: AbortSignal): Promise<WholeRecords | null> {
     const { config } = this.dependencies;
-    // The name `books` is part of the on-disk format.
-    const options = { ...config, cacheFolder: join(config.directory, 'books'), due };
+    const options = { ...config, scratch: { folder: config.directory }, due };
     const reading = this.#exportRead.then(() =>
       signal.aborted ? null : readRecords(options, this.manifest, epoch),
     );

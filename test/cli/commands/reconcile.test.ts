@@ -41,22 +41,6 @@ const OUTPUTS = [
 ];
 
 describe('reconcile', () => {
-  it('with a state, of which one file is damaged, seals what it seals without', async () => {
-    await run('--state', 'kept');
-    const states = readdirSync(join(cwd, 'kept'));
-    expect(states).toHaveLength(files.length);
-    put(`kept/${states[0]}`, 'torn');
-    const { notices } = JSON.parse((await run('--state', 'kept', '--json')).stdout);
-    expect(notices).toMatchObject([{ text: expect.stringContaining('(damaged)') }]);
-    expect(read('out/seal.json')).toBe(readFileSync(join(earlier, 'out/seal.json'), 'utf8'));
-  });
-
-  it('tells of a state folder that cannot be made once, and blames no file of a bank', async () => {
-    put('no-folder', '');
-    const { code, stderr } = await run('--state', 'no-folder');
-    expect([code, stderr]).toEqual([2, 'concordat: no-folder: records cannot be kept there (EEXIST)\n']);
-  });
-
   it('measures the baseline and checks the guarantees only on request, with the same result files', async () => {
     const unmeasured = { naive: null, lowerBoundBytes: null };
     expect(JSON.parse((await run('--json')).stdout)).toMatchObject({

@@ -168,7 +168,6 @@ describe('nodes in service', () => {
     expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
     const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !/^run-\d+$/.test(name));
     expect(stored.sort()).toEqual(['history', 'lock', 'log']);
-    expect(readdirSync(world.at('a/state/books'))).toContain('a.book');
   });
 
   it('go on without a bank that cannot read its records, which gets the seals; a jump of the clock makes one epoch', async () => {

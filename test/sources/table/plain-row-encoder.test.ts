@@ -1,12 +1,10 @@
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { SipHasher, sipHash128 } from '../../../src/crypto/hashes/siphash.js';
 import { writeKey, writeRecord } from '../../../src/data/records/record.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { PlainRowEncoder } from '../../../src/sources/table/plain-row-encoder.js';
-import { RowFingerprinter } from '../../../src/sources/table/sorter-input.js';
 
 const TEXTS = [
   ...[7, 8, 15, 23, 31, 32, 39, 47, 48].flatMap((bits) =>
@@ -92,27 +90,4 @@ it.each([
     }
   }
   expect(taken).toBeGreaterThan(8);
-});
-
-const key = Uint8Array.from({ length: 16 }, (_, i) => i);
-
-it('a fingerprint is SipHash at every length', () => {
-  const hasher = new SipHasher(key);
-  for (const words of [0, 1, 5, 31, 32, 33, 8000]) {
-    const message = new Uint8Array(8 * words).map((_, i) => 7 * i);
-    hasher.message.set(new Uint32Array(message.buffer));
-    expect(new Uint8Array(hasher.hash(words).slice().buffer)).toEqual(sipHash128(key, message));
-  }
-});
-
-it('fingerprints tell where a cell ends and whether it is typed; a row that is too long has none', () => {
-  const prints = new RowFingerprinter(key, [0, 1]);
-  const all = [
-    ['ab', ''],
-    ['a', 'b'],
-    ['a', 'b\0'],
-    ['a', '\u0162'],
-  ].flatMap((cells) => [undefined, [true]].map((typed) => prints.fingerprint(cells, typed)!.join()));
-  expect(new Set(all).size).toBe(8);
-  expect(prints.fingerprint(['x'.repeat(32_000), ''], undefined)).toBeNull();
 });

@@ -35,7 +35,7 @@ async function read(text: string, settings = {}, schema: Schema = numbered) {
   const file = folder.write('bank.csv', text);
   const tables = [
     readCsv(schema, new TextEncoder().encode(text), { file, dialect, skipBadRows: true }),
-    await readDataset(schema, () => openSource(file, { dialect }), { skipBadRows: true }),
+    await readDataset(schema, await openSource(file, { dialect }), { skipBadRows: true }),
   ];
   const [inMemory, onDisk] = tables.map(({ dataset, badRows, notices, repeats }) => ({
     rows: dataset
@@ -128,10 +128,10 @@ describe('a repeated row that is not numbered', () => {
     expect((await read(text, {}, parseSchema({ ...json, absence: 'abstain' }))).repeats).toEqual([]);
   });
 
-  it('keeps a node from voting as if it had the row once, also when the row is cached', async () => {
+  it('keeps a node from voting as if it had the row once', async () => {
     const onNode = (content: string, schema: Schema) => {
       const data = { source: folder.write('export.csv', content), skipBadRows: true, where: [] };
-      return readRecords({ data, bank: 'a', cacheFolder: folder.at('cache') }, { schema } as Manifest, 0);
+      return readRecords({ data, bank: 'a' }, { schema } as Manifest, 0);
     };
     expect((await onNode('ref,n,amount\nA,1,1\n', plain)).dataset.size).toBe(1);
     await expect(onNode(text, plain)).rejects.toThrow(/export\.csv:4: the row repeats.*"occurrence"/);

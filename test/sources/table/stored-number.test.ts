@@ -85,8 +85,8 @@ it('the fast path to disk leaves a stored 21.00 in a string field to the general
     key: ['id'],
     fields: { id: { type: 'string' } },
   });
-  const sorter = { storage: {}, bins: { add() {} } } as unknown as RecordSorter;
-  const input = new SorterInput(schema, { columnOf: [0], debitOf: [-1] }, defineDialect({}), sorter);
+  const sorter = { bins: { add() {} } } as unknown as RecordSorter;
+  const input = new SorterInput(schema, { columnOf: [0] }, defineDialect({}), sorter);
   expect(input.tryAddUnparsed({ line: 1, cells: ['21.00'], typed: [true] })).toBe(false);
   expect(input.tryAddUnparsed({ line: 2, cells: ['21.00'], typed: [false] })).toBe(true);
 });

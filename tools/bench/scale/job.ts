@@ -65,9 +65,9 @@ async function bank(): Promise<void> {
     key: ['payment'],
     fields: FIELDS,
   });
-  const { dataset, unchanged } = await readDataset(schema, () => openSource(file), { state });
+  const { dataset } = await readDataset(schema, await openSource(file));
   if (dataset.size !== records) throw new Error('the table was not read completely');
-  await done('read, digested, sorted, on disk', `${unchanged} unchanged`);
+  await done('read, digested, sorted, on disk');
   const key = new Uint8Array(32).fill(1);
   const own = new OwnData(claimsOf(memoryBases(dataset).empty, dataset), key, {
     consortiumId: key,

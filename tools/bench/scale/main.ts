@@ -63,16 +63,13 @@ function measure(part: string, records: number): string[] {
     return file;
   };
   const file = dataFile('first');
-  const state = join(scratch, `${part}.state`);
-  if (part === 'epoch') return rows('one bank', job(part, records, file, state));
+  if (part === 'epoch') return rows('one bank', job(part, records, file));
   const duck = job('yardstick', records, file);
-  const first = job('roots', records, file, state);
-  const next = job('roots', records, dataFile('next'), state);
+  const first = job('roots', records, file);
   return [
     ...rows('DuckDB', duck),
     ...summed('first epoch', first, duck, 4),
-    ...summed('next, 1% changed', next, first, 0.1),
-    `\nThe file has ${byteSize(statSync(file).size)}, the state ${byteSize(statSync(state).size)}.`,
+    `\nThe file has ${byteSize(statSync(file).size)}.`,
   ];
 }
 
