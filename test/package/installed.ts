@@ -44,6 +44,8 @@ export function runtimePackages(): ReadonlyMap<string, LockEntry> {
 
 /** The packages that a project on Node installs itself. */
 const BESIDE = ['node_modules/@types/node', 'node_modules/undici-types'];
+/** The packages that a bank's node needs where Node.js has no SQLite. */
+const SQLITE = ['node_modules/@photostructure/sqlite'];
 
 /** A project in which the packed package is installed, and of the others only what the package declares. */
 export class Installed {
@@ -79,7 +81,7 @@ export class Installed {
     const modules = join(this.directory, 'node_modules');
     mkdirSync(join(modules, 'concordat'), { recursive: true });
     execFileSync('tar', ['-xzf', this.tarball, '--strip-components=1', '-C', join(modules, 'concordat')]);
-    this.link([...runtimePackages().keys(), ...BESIDE]);
+    this.link([...runtimePackages().keys(), ...BESIDE, ...SQLITE]);
     this.write('package.json', '{ "type": "module", "private": true }');
   }
 

@@ -18,7 +18,8 @@ export const schema = defineSchema({
 export const SHARED: WireRecordFormat = { schema, oprf: null };
 export const PRIVATE: WireRecordFormat = { schema, oprf: {} };
 
-export const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
+export const range = (from: number, to: number): number[] =>
+  Array.from({ length: to - from }, (_, i) => from + i);
 export const plainDigest = (id: number): Uint8Array => keyDigest(schema, [BigInt(id), '', 0n]);
 
 /** Returns a record whose length varies with its amount. */
@@ -26,7 +27,7 @@ export function recordOf({ oprf }: WireRecordFormat, id: number, amount: number)
   const oprfElement = oprf ? sha256(uint64(id)) : undefined;
   return {
     keyDigest: keyDigestOrOprfOutput(plainDigest(id), oprfElement),
-    bytes: encodeRecord(schema, [BigInt(id), 'x'.repeat(Math.abs(amount) % 50 + 1), BigInt(amount)]),
+    bytes: encodeRecord(schema, [BigInt(id), 'x'.repeat((Math.abs(amount) % 50) + 1), BigInt(amount)]),
     ...(oprfElement && { oprfElement }),
   };
 }
@@ -61,7 +62,12 @@ export class Table {
     for (const { id, record } of records)
       rows.set(id, { ...record, number: rows.get(id)?.number ?? leaves++, isSuspended: false });
     for (const [id, row] of rows) rows.set(id, { ...row, isSuspended: suspended.includes(row.number) });
-    const changes: ChangeSet = { salt: new Uint8Array(32), records: records.map(({ record }) => record), removed, suspended };
+    const changes: ChangeSet = {
+      salt: new Uint8Array(32),
+      records: records.map(({ record }) => record),
+      removed,
+      suspended,
+    };
     return new Table(this.base.apply(changes), rows, leaves);
   }
 
@@ -77,7 +83,9 @@ export class Table {
     const rows = [...this.rows.values()].sort((a, b) => a.number - b.number);
     expect(base.summary).toMatchObject({ leaves: this.leaves, rows: rows.length });
     expect([...base.rows()].map(show)).toEqual(rows.map(show));
-    expect([...this.rows.keys()].map((id) => show(base.find(plainDigest(id))))).toEqual([...this.rows.values()].map(show));
+    expect([...this.rows.keys()].map((id) => show(base.find(plainDigest(id))))).toEqual(
+      [...this.rows.values()].map(show),
+    );
     expect(rows.map((row) => show(base.findByDigest(row.keyDigest)))).toEqual(rows.map(show));
     expect(base.suspended).toEqual(rows.filter((row) => row.isSuspended).map((row) => row.number));
     expect(base.longestRecord).toBe(Math.max(0, ...rows.map((row) => row.bytes.length)));
@@ -88,7 +96,9 @@ export class Table {
 
 /** Formats a row as text, which is much faster to compare than its arrays. */
 export const show = (row: BaseRow | null | undefined): string =>
-  row ? [row.number, row.isSuspended, toHex(row.keyDigest), toHex(row.bytes), row.oprfElement?.join()].join() : 'none';
+  row
+    ? [row.number, row.isSuspended, toHex(row.keyDigest), toHex(row.bytes), row.oprfElement?.join()].join()
+    : 'none';
 
 /** Sends a store the leaves in which `target` differs from `start`, one run at a time and the last run first. */
 export function transfer(target: Base, store: BaseStore, start: Base): Base | null {

@@ -31,7 +31,9 @@ function checkDifferences(earlier: Table, later: Table): void {
   const expected = [...new Set([...earlier.rows.keys(), ...later.rows.keys()])]
     .filter((id) => content(earlier.rows.get(id)) !== content(later.rows.get(id)))
     .map((id) => show(earlier.rows.get(id)) + show(later.rows.get(id)));
-  const found = [...later.base.differencesFrom(earlier.base)].map(({ before, after }) => show(before) + show(after));
+  const found = [...later.base.differencesFrom(earlier.base)].map(
+    ({ before, after }) => show(before) + show(after),
+  );
   expect(found.sort()).toEqual(expected.sort());
 }
 
@@ -86,14 +88,22 @@ describe('a store of bases', () => {
       return base.apply({ salt: SALT, records, removed: [], suspended: [] });
     };
     const base = put(put(start().base, 20, 60), 10, 40);
-    expect([10, 20, 40, 60, 30].map((last) => base.findByDigest(key(last))?.number)).toEqual([3, 1, 4, 2, undefined]);
+    expect([10, 20, 40, 60, 30].map((last) => base.findByDigest(key(last))?.number)).toEqual([
+      3,
+      1,
+      4,
+      2,
+      undefined,
+    ]);
     expect([5, 15, 30, 50, 70].map((last) => base.openGap(key(last))?.number)).toEqual([0, 3, 1, 4, 2]);
     expect(base.openGap(new Uint8Array(32).fill(10))?.number).toBe(2);
   });
 
   it('has the roots and paths of an independent implementation of RFC 9162', async () => {
     for (const size of [0, 15, 16, 530]) {
-      const { base } = start().apply({ put: range(0, size) }).apply({ put: [1], remove: [2] });
+      const { base } = start()
+        .apply({ put: range(0, size) })
+        .apply({ put: [1], remove: [2] });
       const entries = allLeaves(base).map((leaf, number) => entryOfLeaf(SHARED, number, leaf));
       expect(toHex(await RFC9162.treeHead(entries))).toBe(toHex(base.summary.root));
       const { number, path } = base.openRow(base.find(plainDigest(1))!.number)!;
@@ -112,22 +122,34 @@ describe('a store of bases', () => {
     const sibling = first.apply({ put: [1], amount: 2 });
     const saltOf = ({ base }: Table) => toHex(base.openRow(first.rows.get(1)!.number)!.salt);
     expect(new Set([first, second, sibling].map(saltOf)).size).toBe(3);
-    const salts = allLeaves(first.base).flatMap((leaf) => [AT.rowSalt, AT.gapSalt].map((at) => toHex(digestAt(leaf, at))));
+    const salts = allLeaves(first.base).flatMap((leaf) =>
+      [AT.rowSalt, AT.gapSalt].map((at) => toHex(digestAt(leaf, at))),
+    );
     expect(new Set(salts).size).toBe(42);
   });
 
   it('stores nothing of invalid changes', () => {
     const store = memoryBases(SHARED);
     const table = new Table(store.empty).apply({ put: range(0, 20) });
-    const records = [30, 31].map((id) => recordOf(SHARED, id, 0)).sort((a, b) => compareBytes(b.keyDigest, a.keyDigest));
+    const records = [30, 31]
+      .map((id) => recordOf(SHARED, id, 0))
+      .sort((a, b) => compareBytes(b.keyDigest, a.keyDigest));
     for (const invalid of [{ records }, { removed: [0] }, { removed: [21] }, { suspended: [1] }])
-      expect(() => table.base.apply({ salt: SALT, records: [], removed: [1], suspended: [], ...invalid })).toThrow('Invalid changes');
-    table.with(store.latest).apply({ put: [30] }).check();
+      expect(() =>
+        table.base.apply({ salt: SALT, records: [], removed: [1], suspended: [], ...invalid }),
+      ).toThrow('Invalid changes');
+    table
+      .with(store.latest)
+      .apply({ put: [30] })
+      .check();
   });
 
   it('keeps an old base in about the size of its changes, and frees it when it is pruned', () => {
     const pages = new MemoryPageStore();
-    const size = () => range(0, 60).flatMap((space) => pages.keys(space).map((key) => pages.get(space, key)!.length)).reduce((a, b) => a + b);
+    const size = () =>
+      range(0, 60)
+        .flatMap((space) => pages.keys(space).map((key) => pages.get(space, key)!.length))
+        .reduce((a, b) => a + b);
     const store = new PagedBaseStore(SHARED, pages);
     const tables = [new Table(store.empty).apply({ put: range(0, 600) })];
     const whole = size();
@@ -144,7 +166,9 @@ describe('a store of bases', () => {
 });
 
 describe('the openings of a base', () => {
-  const { base, rows } = start().apply({ put: range(0, 40) }).apply({ remove: [1], suspend: [2] });
+  const { base, rows } = start()
+    .apply({ put: range(0, 40) })
+    .apply({ remove: [1], suspend: [2] });
   const row = base.openRow(rows.get(3)!.number)!;
   const gap = base.openGap(plainDigest(1))!;
 
@@ -165,7 +189,10 @@ describe('the openings of a base', () => {
 
   it('prove nothing else', () => {
     expect(opensRow({ ...row, bytes: rows.get(4)!.bytes })).toBe(false);
-    const shifted = { keyDigest: Uint8Array.of(...row.keyDigest, row.bytes[0]!), bytes: row.bytes.subarray(1) };
+    const shifted = {
+      keyDigest: Uint8Array.of(...row.keyDigest, row.bytes[0]!),
+      bytes: row.bytes.subarray(1),
+    };
     expect(opensRow({ ...row, ...shifted })).toBe(false);
     for (const { keyDigest } of rows.values()) expect(opensGap(gap, keyDigest)).toBe(false);
     expect(opensGap({ ...gap, nextKeyDigest: new Uint8Array(32).fill(255) }, plainDigest(1))).toBe(false);
@@ -175,13 +202,17 @@ describe('the openings of a base', () => {
 });
 
 describe('a received base', () => {
-  const { base } = start(PRIVATE).apply({ put: range(0, 3) }).apply({ remove: [1] });
+  const { base } = start(PRIVATE)
+    .apply({ put: range(0, 3) })
+    .apply({ remove: [1] });
   const leaves = allLeaves(base);
 
   it('has no byte that its hashes do not bind', () => {
     for (const [number, leaf] of leaves.entries()) {
       const hash = hashEncodedLeaves(PRIVATE, number, [leaf])!;
-      const forgeries = range(0, leaf.length).map((at) => leaf.map((byte, i) => (i === at ? byte ^ 1 : byte)));
+      const forgeries: Uint8Array[] = range(0, leaf.length).map((at) =>
+        leaf.map((byte, i) => (i === at ? byte ^ 1 : byte)),
+      );
       forgeries.push(leaf.subarray(0, -1), Uint8Array.of(...leaf, 0), new Uint8Array(0));
       const hashes = forgeries.map((forged) => hashEncodedLeaves(PRIVATE, number, [forged]));
       expect(hashes.filter((each) => each && equalBytes(each, hash))).toEqual([]);

@@ -1,0 +1,193 @@
+/**
+ * A bank's bases on disk, in one SQLite file. SQLite's write-ahead log makes each base one atomic, durable
+ * transaction, and lets other processes read while the node writes. The file is not mapped into memory.
+ */
+
+import { closeSync, openSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { BaseStore } from '../../data/base/base.js';
+import { PagedBaseStore } from '../../data/base/base-store.js';
+import type { PageStore } from '../../data/base/page-store.js';
+import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { systemCode, throwLogError } from './log-error.js';
+
+/** A store of bases in an open file. */
+export interface StoredBases extends BaseStore {
+  /** Closes the file, after which its bases cannot be read. Closing twice does nothing. */
+  close(): void;
+}
+
+/** The part of `node:sqlite` that this file uses. */
+interface Sqlite {
+  readonly DatabaseSync: new (path: string, options: { readonly readOnly: boolean }) => Database;
+}
+interface Database {
+  prepare(sql: string): Statement;
+  exec(sql: string): void;
+  close(): void;
+}
+type Parameter = number | Uint8Array;
+interface Statement {
+  get(...values: Parameter[]): { readonly value: unknown } | undefined;
+  all(...values: Parameter[]): { readonly value: unknown }[];
+  run(...values: Parameter[]): unknown;
+}
+
+/** "CcdB" in ASCII, which distinguishes the file from the databases of other applications. */
+const APPLICATION_ID = 0x43636442;
+const FILE_VERSION = 1;
+const INSTALL = 'npm install @photostructure/sqlite@1.2.1';
+
+const SETTINGS = `
+  PRAGMA busy_timeout = 10000;
+  PRAGMA cache_size = -16000; -- In kB.
+  PRAGMA mmap_size = 0;`;
+const WRITER_SETTINGS = `
+  PRAGMA page_size = 8192;
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = FULL;
+  PRAGMA fullfsync = ON;
+  PRAGMA journal_size_limit = ${64 * 2 ** 20}; -- The log of a first epoch is as large as the table.`;
+const TABLES = `
+  PRAGMA application_id = ${APPLICATION_ID};
+  CREATE TABLE format (value BLOB NOT NULL);
+  CREATE TABLE pages (id INTEGER PRIMARY KEY, value BLOB NOT NULL); -- The id is space * 2^32 + key.
+  CREATE TABLE names (name BLOB PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID;`;
+
+/** Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to Node.js 20. */
+function loadSqlite(): Sqlite {
+  try {
+    return createRequire(import.meta.url)('@photostructure/sqlite') as Sqlite;
+  } catch (cause) {
+    const builtIn = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
+    if (builtIn) return builtIn;
+    throw new ConcordatError(
+      { code: 'SQLITE_PACKAGE_MISSING', install: INSTALL },
+      `a node stores its table in SQLite, which this Node.js lacks: use Node.js 22.13 or newer, or run ${INSTALL}`,
+      { cause },
+    );
+  }
+}
+
+/** Returns a plain array, because the `slice` of a `Buffer` does not copy. */
+function plainBytes(value: unknown): Uint8Array {
+  const { buffer, byteOffset, length } = value as Uint8Array;
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
+function inTransaction<T>(database: Database, write: () => T): T {
+  database.exec('BEGIN IMMEDIATE');
+  try {
+    const result = write();
+    database.exec('COMMIT');
+    return result;
+  } catch (error) {
+    try {
+      database.exec('ROLLBACK');
+    } catch {
+      // After some failures, such as a full disk, SQLite has rolled back already. The first error is the cause.
+    }
+    throw error;
+  }
+}
+
+function pagesIn(database: Database): PageStore {
+  const id = '(? << 32) + CAST(? AS INTEGER)';
+  const inSpace = 'id BETWEEN (? << 32) AND (? << 32) + 0xffffffff';
+  const get = database.prepare(`SELECT value FROM pages WHERE id = ${id}`);
+  const put = database.prepare(
+    `INSERT INTO pages VALUES (${id}, ?) ON CONFLICT DO UPDATE SET value = excluded.value`,
+  );
+  const remove = database.prepare(`DELETE FROM pages WHERE id = ${id}`);
+  const keys = database.prepare(`SELECT id & 0xffffffff AS value FROM pages WHERE ${inSpace} ORDER BY id`);
+  const clear = database.prepare(`DELETE FROM pages WHERE ${inSpace}`);
+  const lookUp = database.prepare('SELECT value FROM names WHERE name = ?');
+  const setName = database.prepare('REPLACE INTO names VALUES (?, ?)');
+  const removeName = database.prepare('DELETE FROM names WHERE name = ?');
+  return {
+    get(space, key) {
+      const row = get.get(space, key);
+      return row ? plainBytes(row.value) : null;
+    },
+    put: (space, key, bytes) => put.run(space, key, bytes),
+    delete: (space, key) => remove.run(space, key),
+    keys: (space) => keys.all(space, space).map(({ value }) => value as number),
+    clear: (space) => clear.run(space, space),
+    lookUp: (name) => (lookUp.get(name)?.value as number | undefined) ?? null,
+    setName: (name, number) => (number === null ? removeName.run(name) : setName.run(name, number)),
+    transaction: (write) => inTransaction(database, write),
+  };
+}
+
+/** Creates a file that only its owner can read. SQLite gives its log the same permissions. */
+function createPrivately(path: string): void {
+  try {
+    closeSync(openSync(path, 'wx', 0o600));
+  } catch (error) {
+    if (systemCode(error) !== 'EEXIST') throw error;
+  }
+}
+
+/** Creates the tables in an empty file, and returns whether the file holds bases of this format. */
+function prepareFile(database: Database, { schema, oprf }: WireRecordFormat, readOnly: boolean): boolean {
+  const select = (sql: string): unknown => database.prepare(sql).get()?.value;
+  const format = Uint8Array.of(FILE_VERSION, oprf ? 1 : 0, ...schema.digest);
+  database.exec(SETTINGS);
+  const isEmpty = select('SELECT count(*) AS value FROM sqlite_schema') === 0;
+  if (!isEmpty || readOnly) {
+    if (select('SELECT application_id AS value FROM pragma_application_id') !== APPLICATION_ID) return false;
+    if (!equalBytes(plainBytes(select('SELECT value FROM format')), format)) return false;
+  }
+  if (!readOnly) database.exec(WRITER_SETTINGS);
+  if (isEmpty) {
+    inTransaction(database, () => {
+      database.exec(TABLES);
+      database.prepare('INSERT INTO format VALUES (?)').run(format);
+    });
+  }
+  return true;
+}
+
+/**
+ * Opens a file of bases, and creates it unless `readOnly` is set. Its folder must exist. One process may write, and
+ * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
+ * about 40 MB at most.
+ *
+ * @throws `LogError` `LOG_FOREIGN` or `LOG_FAILED`, or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
+ * thrown as SQLite's own errors.
+ */
+export function openBaseStore(
+  path: string,
+  format: WireRecordFormat,
+  { readOnly = false }: { readonly readOnly?: boolean } = {},
+): StoredBases {
+  const { DatabaseSync } = loadSqlite();
+  let database: Database | null = null;
+  const close = (): void => {
+    const open = database;
+    database = null;
+    try {
+      // The optional package really closes the file only when its statements are collected. This empties the log now.
+      if (!readOnly) open?.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+    } catch {
+      // Nothing is lost: the log stays, and is read when the file is next opened.
+    }
+    open?.close();
+  };
+  try {
+    if (!readOnly) createPrivately(path);
+    database = new DatabaseSync(path, { readOnly });
+    if (!prepareFile(database, format, readOnly)) {
+      const what = 'not a store of tables with this schema and profile';
+      throwLogError({ code: 'LOG_FOREIGN', path, what }, `the file is ${what}`);
+    }
+    return Object.assign(new PagedBaseStore(format, pagesIn(database)), { close });
+  } catch (error) {
+    close();
+    if (error instanceof ConcordatError) throw error;
+    const detail = { code: 'LOG_FAILED', path, operation: 'open', cause: systemCode(error) } as const;
+    return throwLogError(detail, `open failed (${(error as Error).message})`, error);
+  }
+}
