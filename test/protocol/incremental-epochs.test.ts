@@ -1,11 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes } from '../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import type { Base } from '../../src/data/base/base.js';
 import { type Claims, claimsOf } from '../../src/data/base/claims.js';
 import { fitsBase } from '../../src/data/base/numbered-claims.js';
-import { sortedRows } from '../../src/data/outcome/result.js';
+import { resultListCodec, sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
+import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
+import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
+import type { ReceiptClaim } from '../../src/protocol/seal/receipts/receipt.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, LEDGER, Net, type NetOptions } from './fixtures/network.js';
 
@@ -106,6 +111,26 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     expect(sealed!.seal.unopened).toEqual([0, 0, 0, 0]);
     expect(net.packets('records')).toEqual([]);
     expect(BANKS.map((bank) => net.output(bank, 'disclosed').length)).toEqual([1, 1, 0, 0]);
+  });
+
+  it('give receipts for kept, changed and partial rows, from a stored list', () => {
+    const { manifest, secrets, suite } = fixture;
+    const changes = [{ 1: 11, 5: 51 }, { 1: 11, 5: 52 }, { 1: 11 }, { 1: 11 }];
+    const { seal, outcome } = runEpoch(
+      afterFirstEpoch(),
+      changes.map((each) => datasetWith(each)),
+    )[0]!;
+    const codec = resultListCodec(LEDGER);
+    const result = { manifest, seal, base: outcome!.base, list: decode(codec, encode(codec, outcome!.list)) };
+    const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+    const issuer = new ReceiptIssuer(result, signatures, suite);
+    const claims = ['0', '1', '5'].map((key) => checkReceipt(manifest, issuer.receipt([key]), suite).claim);
+    const amountOf = (claim: ReceiptClaim) => claim.state === 'present' && claim.row[LEDGER.fields[1]!.name];
+    expect(claims.map(amountOf).map((text) => text && BigInt(text.replace('.', '')))).toEqual([
+      0n,
+      11n,
+      undefined,
+    ]);
   });
 
   it('bring the common records and removals to a bank that is left out', () => {

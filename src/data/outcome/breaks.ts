@@ -314,7 +314,7 @@ class RowComparison {
    */
   #reportFalseElements(): void {
     const { request, row } = this;
-    if (!this.#common.entry?.oprfElements) return;
+    if (!request.common.base.format.oprf) return;
     const texts = row.digests.map((_, v) => this.#record(v + 1)).map((entry) => entry && toHex(entry.bytes));
     /** Returns the first (best-supported) version with the same bytes, or 0 if that is this version. */
     const originalOf = (version: number): number => {

@@ -80,7 +80,10 @@ export function decideFields(
   if (!first) return null;
   // Byzantine banks can open any key under a forged OPRF output that has this row's id. An output is known to
   // be true only if an honest bank is among its holders.
-  if (first.oprfElements && row.column.filter((version) => open[version - 1]).length <= request.faults)
+  if (
+    request.common.base.format.oprf &&
+    row.column.filter((version) => open[version - 1]).length <= request.faults
+  )
     return null;
   const answer = rules.decide && askKeyRule(rules.decide, { request, row, open });
   const closed = open.filter((entry) => entry === null).length;

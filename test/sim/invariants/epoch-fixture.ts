@@ -1,3 +1,4 @@
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
@@ -57,6 +58,8 @@ interface Sealed {
   readonly executors?: readonly number[];
   readonly signers?: readonly number[];
 }
+const EMPTY_BASE = memoryBases({ schema, oprf: null }).empty;
+
 /** Returns a `sealed` output with the parts of a seal that the invariant checker reads. */
 export function sealed({
   epoch = 0,
@@ -78,7 +81,7 @@ export function sealed({
       executors,
       commit: { signers, value: bytes(value) },
     },
-    outcome: rows && { rows },
+    outcome: rows && { base: EMPTY_BASE, list: { rows } },
     inputs,
   } as unknown as Output;
 }

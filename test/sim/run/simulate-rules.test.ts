@@ -132,7 +132,15 @@ describe('a function that computes the whole result', () => {
     const root = new Uint8Array(32).fill(7);
     const empty: Reconcile = (request) => {
       requests = [...requests, request];
-      return { ...reconcileOutcome(request), root, base: request.common.base, breaks: [], explanations: [] };
+      const outcome = reconcileOutcome(request);
+      return {
+        ...outcome,
+        root,
+        base: request.common.base,
+        list: { ...outcome.list, rows: [] },
+        breaks: [],
+        explanations: [],
+      };
     };
     const { report, rows, seal } = await run({ reconcile: empty });
     expect([report.agreement, report.violations, rows]).toEqual([true, [], []]);
