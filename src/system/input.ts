@@ -1,5 +1,5 @@
 // Reads input files, with a bound on their size and errors that name the file.
-import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { inputError, systemReason } from './errors.js';
 import { findSyntaxError } from './json-position.js';
 
@@ -36,6 +36,62 @@ export function sizeOfInput(file: string): number {
     return stats.size;
   } catch (error) {
     return inputError(file, systemReason(error), {}, { cause: error });
+  }
+}
+
+/** The least number of bytes that an {@link InputFile} reads from the disk at a time. */
+const READ_AHEAD_BYTES = 1 << 16;
+
+/** A file of any size that is read piece by piece, from start to end. Every method throws `INPUT_UNREADABLE`. */
+export class InputFile {
+  /** The number of bytes that {@link read} has not returned yet. */
+  remaining: number;
+  readonly #file: number;
+  #buffered = new Uint8Array(0);
+
+  private constructor(readonly path: string) {
+    this.remaining = sizeOfInput(path);
+    this.#file = this.#reading(() => openSync(path, 'r'));
+  }
+
+  /** Opens a file for the duration of a synchronous function. */
+  static use<T>(path: string, read: (file: InputFile) => T): T {
+    const file = new InputFile(path);
+    try {
+      return read(file);
+    } finally {
+      closeSync(file.#file);
+    }
+  }
+
+  /** Returns the next `length` bytes, or fewer at the end of the file. */
+  read(length: number): Uint8Array {
+    const wanted = Math.min(length, this.remaining);
+    if (wanted > this.#buffered.length)
+      this.#fill(Math.min(Math.max(wanted, READ_AHEAD_BYTES), this.remaining));
+    const bytes = this.#buffered.subarray(0, wanted);
+    this.#buffered = this.#buffered.subarray(wanted);
+    this.remaining -= wanted;
+    return bytes;
+  }
+
+  #fill(length: number): void {
+    const buffer = new Uint8Array(length);
+    buffer.set(this.#buffered);
+    for (let at = this.#buffered.length; at < length; ) {
+      const read = this.#reading(() => readSync(this.#file, buffer, at, length - at, null));
+      if (read === 0) inputError(this.path, 'it became shorter while it was read');
+      at += read;
+    }
+    this.#buffered = buffer;
+  }
+
+  #reading<T>(read: () => T): T {
+    try {
+      return read();
+    } catch (cause) {
+      return inputError(this.path, systemReason(cause), {}, { cause });
+    }
   }
 }
 

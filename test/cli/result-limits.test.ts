@@ -12,18 +12,17 @@ import { writeConsortium } from './small-consortium.js';
 const keys = { total: 200, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
 const aBreak = (id: string, state: string, field = 'f') =>
   ({ id, key: id, state, field, holders: [], dissenters: [], sides: [] }) as never;
-const rows = [{ keyDigest: new Uint8Array(32), values: [1n] }];
 const three = [
   aBreak('1', 'divergent'),
   aBreak('1', 'divergent', 'g'),
   aBreak('2', 'unresolved'),
   aBreak('3', 'unvouched'),
 ];
-const found = (limits: Limits, breaks = three, skipped = 0, table: typeof rows = rows): string[] =>
+const found = (limits: Limits, breaks = three, skipped = 0, rows = 1): string[] =>
   exceededLimits(
     limits,
     sampleReport({ keys }),
-    differencesOf({ breaks, tolerated: [], rows: table }),
+    differencesOf({ breaks, tolerated: [], rowCounts: { all: rows, complete: rows } }),
     skipped,
   );
 
@@ -53,13 +52,13 @@ describe('a run fails on', () => {
     ['skipped', '2 rows left out'],
     ['empty', 'the table is empty'],
   ] as const)('%s when there is any, and on nothing else', (failure, text) => {
-    expect(found({ failOn: [failure] }, three, 2, [])).toEqual([`--fail-on ${failure}: ${text}`]);
+    expect(found({ failOn: [failure] }, three, 2, 0)).toEqual([`--fail-on ${failure}: ${text}`]);
     expect(found({ failOn: [failure] }, [], 0)).toEqual([]);
     const others = FAILURES.filter((each) => each !== failure);
-    expect(found({ failOn: others }, three, 2, []).join()).not.toContain(`--fail-on ${failure}`);
+    expect(found({ failOn: others }, three, 2, 0).join()).not.toContain(`--fail-on ${failure}`);
   });
 
-  it('nothing unless it is asked to', () => expect(found({}, three, 2, [])).toEqual([]));
+  it('nothing unless it is asked to', () => expect(found({}, three, 2, 0)).toEqual([]));
 });
 
 describe('the command', () => {

@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { memoryBases } from '../../data/base/base-store.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
@@ -15,8 +16,8 @@ import {
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import {
-  readResult,
   readSignatures,
+  readTree,
   SIGNERS_FILE,
   signersPathOf,
   TREE_FILE,
@@ -90,7 +91,7 @@ interface ReceiptFlags {
 export async function issue(folder: string, flags: ReceiptFlags): Promise<void> {
   const { manifest: manifestFile = join(folder, 'manifest.json'), out } = flags;
   const sealFile = join(folder, 'seal.json');
-  const table = join(folder, 'reconciled.csv');
+  const treeFile = join(folder, TREE_FILE);
   const signerFiles = [
     ...[join(folder, SIGNERS_FILE), signersPathOf(folder)].filter((file) => existsSync(file)),
     ...(flags.signers ?? []),
@@ -99,7 +100,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   expectNoInput(
     dirname(out),
     [basename(out)],
-    [manifestFile, sealFile, table, join(folder, TREE_FILE), ...signerFiles],
+    [manifestFile, sealFile, join(folder, 'reconciled.csv'), treeFile, ...signerFiles],
   );
   const sealJson = readJson(sealFile);
   const manifestJson = readJson(manifestFile);
@@ -108,7 +109,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   if (manifest.schema.matching) usageError('--key: these parties match rows and have no table; give --match');
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
-  const result = asVerification(table, readResult(manifest, table));
+  const result = readTree(manifest, seal, treeFile, memoryBases(manifest));
   const issuer = asVerification(
     folder,
     () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),

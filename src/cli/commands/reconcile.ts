@@ -10,8 +10,7 @@ import type { LocalRunOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
-import { reconciledCsv } from '../../report/files/table-csv.js';
-import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../report/files/tree-file.js';
+import { SIGNERS_FILE, signaturesJson, TREE_FILE, wholeTableFiles } from '../../report/files/tree-file.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRun } from '../../report/model/dry-run.js';
@@ -84,7 +83,7 @@ const FILE_PURPOSES: readonly (readonly [string, string])[] = [
   ['explain.jsonl', 'how each contested field was decided'],
   ['seal.json', 'the seal of this dry run, for `concordat verify`'],
   ['manifest.json', 'the banks and their keys, also for `verify`'],
-  [TREE_FILE, 'salts for receipts; as secret as the table'],
+  [TREE_FILE, 'for receipts; as secret as the table'],
   [SIGNERS_FILE, 'signatures for `concordat receipt`'],
   ['report.html', 'all of this with plots, for a browser'],
 ];
@@ -214,7 +213,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
         : terminalText(outcome, tables, findings, flags.out),
     );
     failUnlessSound(report);
-    if (isSound(report) && outcome.rows.length === 0 && !flags.failOn?.includes('empty'))
+    if (isSound(report) && outcome.rowCounts.all === 0 && !flags.failOn?.includes('empty'))
       process.stderr.write('concordat: the agreed table is empty\n');
     for (const text of exceeded) process.stderr.write(`concordat: ${text}\n`);
     if (exceeded.length > 0) process.exitCode = 1;
@@ -314,11 +313,9 @@ function outputFiles(
   flags: ReconcileFlags,
 ): OutputFiles {
   const { skipBadRows = false, neutralise } = flags;
-  const { schema, report, rows, breaks, explanations, reportOf = null } = outcome;
-  const tableStyle = { isNeutral: neutralise === 'all' };
+  const { schema, report, breaks, explanations, reportOf = null } = outcome;
   const breaksStyle = { isNeutral: neutralise !== 'none', reportOf };
-  const files = new Map<string, string | Iterable<string>>();
-  files.set('reconciled.csv', reconciledCsv(schema, rows, tableStyle));
+  const files = wholeTableFiles(outcome.result!, { isNeutral: neutralise === 'all' });
   files.set('breaks.csv', breaksCsv(breaks, breaksStyle));
   // An optional file left by an earlier run is overwritten, because it would be mistaken for this run's.
   if (tables.badRows.length > 0 || existsSync(join(flags.out, 'rejects.csv')))
@@ -331,7 +328,6 @@ function outputFiles(
   files.set('explain.jsonl', explainJsonl(schema, explanations));
   files.set('seal.json', jsonText(outcome.seal));
   files.set('manifest.json', jsonText(outcome.manifest));
-  files.set(TREE_FILE, treeJson(outcome.tree!, tableStyle));
   files.set(SIGNERS_FILE, signaturesJson(outcome.manifest.banks, outcome.rootSignatures ?? []));
   const page = reportPage({
     title: schema.name,

@@ -4,7 +4,6 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { countRows } from '../../data/outcome/result.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import {
@@ -21,12 +20,11 @@ import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
-import { sealedTree } from '../../protocol/seal/receipts/issuer.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';
-import { readResult } from '../../report/files/tree-file.js';
+import { verifySealedTable } from '../../report/files/tree-file.js';
 import { describeMatchReceipt, describePeriodSeal } from '../../report/matching/verified.js';
 import type { Paint } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
@@ -92,7 +90,7 @@ export function define(command: Command): void {
     .option('--cosignatures <file>', 'the seal’s post-quantum signatures (default: next to its folder)')
     .option('--classical-only', 'skip the post-quantum signatures that the manifest requires')
     .option('--result <reconciled.csv>', 'also prove that this table is the sealed result')
-    .option('--tree <tree.json>', 'the tree of that table (default: next to it)')
+    .option('--tree <tree.bin>', 'the tree of that table (default: next to it)')
     .option('--schema <schema.json>', 'also check that this is the manifest’s schema')
     .option('--receipt', 'the file is a receipt; a valid one may say that its key is absent')
     .option(
@@ -291,25 +289,6 @@ function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: Ve
   if (cosignatures !== undefined) usageError('--cosignatures requires a seal');
   if (schemeOf(manifest.banks) && !classicalOnly)
     usageError('the manifest has post-quantum keys, which sign only single seals; give --classical-only');
-}
-
-/**
- * Proves that a table is the result of a verified seal.
- * @throws `NOT_VERIFIED`, `INPUT_UNREADABLE`
- */
-export function verifySealedTable(
-  manifest: Manifest,
-  seal: Seal,
-  file: string,
-  treeFile?: string,
-): { file: string; rows: number; undecidedKeys: number } {
-  const result = asVerification(file, readResult(manifest, file, treeFile));
-  asVerification(file, () => sealedTree({ seal, ...result }));
-  return {
-    file,
-    rows: countRows(result),
-    undecidedKeys: result.list.undecidedIds.length + result.list.undecidedRows.length,
-  };
 }
 
 /**

@@ -9,10 +9,17 @@ import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
 import { leafHash, leafHashes, nodeHash, rootOfLeaves } from '../../crypto/merkle/layers.js';
+import type { Base } from '../base/base.js';
 import { partialRecordCodec } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
-import type { Result } from './result.js';
+import type { ResultList } from './result.js';
+
+/** A result without the rows of its base, which its tree binds by their root. */
+export interface ResultOutline {
+  readonly base: Pick<Base, 'format' | 'summary'>;
+  readonly list: ResultList;
+}
 
 /** The kinds of leaves in the list, as the first byte of an entry. The list has them in this order. */
 export const LEAF = { head: 0, row: 1, undecidedId: 2, undecidedRow: 3, statistics: 4 } as const;
@@ -117,13 +124,13 @@ interface Leaf {
 }
 
 /** Returns the leaves of a list. The content of the head is the size of the base, which its root does not bind. */
-function leavesOf({ base, list }: Result): Leaf[] {
+function leavesOf({ base, list }: ResultOutline): Leaf[] {
   const head = concatBytes(list.idKey, new Uint8Array(16));
   writeNumber(list.rows.length, head, 16);
   writeNumber(list.undecidedIds.length, head, 20);
   writeNumber(list.absentByOverride, head, 24);
   head[28] = Number(list.inheritsRows);
-  const undecided = (kind: number, keys: Result['list']['undecidedIds']): Leaf[] =>
+  const undecided = (kind: number, keys: ResultList['undecidedIds']): Leaf[] =>
     keys.map(({ name, unvouched }) => ({ kind, name, content: classContent(unvouched) }));
   return [
     {
@@ -160,7 +167,7 @@ export class ResultTree {
   readonly #salts: Uint8Array;
   readonly #commitments: Uint8Array;
 
-  constructor(result: Result) {
+  constructor(result: ResultOutline) {
     const base = result.base.summary;
     this.#leaves = leavesOf(result);
     const count = this.#leaves.length;
@@ -217,4 +224,4 @@ export class ResultTree {
 }
 
 /** Computes the result root, 32 bytes, in time proportional to the list. */
-export const resultRoot = (result: Result): Uint8Array => new ResultTree(result).root;
+export const resultRoot = (result: ResultOutline): Uint8Array => new ResultTree(result).root;

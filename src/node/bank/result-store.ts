@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
+import { memoryBases } from '../../data/base/base-store.js';
 import { resultRows } from '../../data/outcome/result.js';
 import { isRowObject, readField, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -12,7 +13,7 @@ import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer, sealedTree } from '../../protocol/seal/receipts/issuer.js';
-import { readResult, readSignatures, signersPathOf } from '../../report/files/tree-file.js';
+import { readSignatures, readTree, signersPathOf, TREE_FILE } from '../../report/files/tree-file.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
@@ -149,8 +150,8 @@ export class ResultStore {
   }
 
   #readRows(epoch: number, manifest: Manifest) {
-    const table = join(epochFolder(this.#folder, epoch), 'reconciled.csv');
-    return asInput(table, readResult(manifest, table));
+    const file = join(epochFolder(this.#folder, epoch), TREE_FILE);
+    return asInput(file, () => readTree(manifest, this.#readSeal(epoch).seal, file, memoryBases(manifest)));
   }
 
   #signatures(epoch: number, manifest: Manifest): RootSignature[] {

@@ -7,6 +7,7 @@ import { runOf } from '../../protocol/signing/run.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';
+import { wholeTableFiles } from '../../report/files/tree-file.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { type OutputFiles, replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
@@ -142,6 +143,7 @@ export class ResultWriter {
           state === 'complete'
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
+        if (state === 'complete') for (const file of wholeTableFiles(sealed.outcome!)) files.set(...file);
         if (state === 'complete')
           files.set(
             DIFFERENCES_FILE,

@@ -2,7 +2,6 @@
 // length of a string.
 
 import type { FieldDecision } from '../../data/outcome/decide.js';
-import { compareValues } from '../../data/resolve/claims.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { BadRow } from '../../sources/table/table-error.js';
@@ -10,7 +9,6 @@ import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutralise } from './formats.js';
 
-type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];
 
 /** The treatment of cells that a spreadsheet would run as formulas. */
@@ -73,13 +71,4 @@ function sortedExplanations(schema: Schema, explanations: readonly Explanation[]
   return [...explanations].sort(
     (a, b) => compareKeyText(a.key, b.key) || (place.get(a.field) ?? 0) - (place.get(b.field) ?? 0),
   );
-}
-
-/** Compares two rows by their key fields. This is the order of reconciled.csv. */
-export function compareKeys(schema: Schema, a: Row, b: Row): number {
-  for (const f of schema.keyIndexes) {
-    const order = compareValues(a.values[f] ?? null, b.values[f] ?? null);
-    if (order !== 0) return order;
-  }
-  return 0;
 }

@@ -1,27 +1,195 @@
-// Writes and reads the files that receipts are made from. With tree.json, the exact rows and the Merkle tree
-// of a result can be rebuilt from reconciled.csv. signers.json has the executors' signatures of the root.
+/**
+ * Writes and reads the files with which `verify` and `receipt` work offline. tree.bin has a whole result: its list,
+ * and every leaf of its base with record and salts. reconciled.csv is checked by writing it again from those leaves.
+ * signers.json has the executors' signatures of the root.
+ *
+ * tree.bin is a line that names the format, followed by frames, each a length of 4 bytes and a value in the binary
+ * codec. The first frame is the header, and each further one has the next {@link FRAME_LEAVES} leaves.
+ */
 
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { memoryBases } from '../../data/base/base-store.js';
-import { hashEncodedLeaves } from '../../data/base/leaf.js';
+import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import {
+  bool,
+  bytes,
+  type Codec,
+  decode,
+  encode,
+  list,
+  struct,
+  u32,
+} from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { rootOfLeaves } from '../../crypto/merkle/layers.js';
+import type { BaseStore } from '../../data/base/base.js';
+import { hashEncodedLeaves, MAX_LEAF_BYTES, rowOf } from '../../data/base/leaf.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { type Result, resultListCodec, resultRows } from '../../data/outcome/result.js';
+import { type Result, type ResultList, resultListCodec, resultRows } from '../../data/outcome/result.js';
+import { resultRoot } from '../../data/outcome/result-tree.js';
+import { decodeRecord } from '../../data/records/record.js';
 import { hex } from '../../protocol/config/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { receiptError } from '../../protocol/seal/receipts/receipt.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import { inputError } from '../../system/errors.js';
-import { readInput, readJsonText } from '../../system/input.js';
+import { InputFile, readJson } from '../../system/input.js';
+import type { FileContent } from '../../system/output.js';
+import { asVerification } from '../text/not-verified.js';
 import { jsonText } from './formats.js';
 import type { CellStyle } from './result-texts.js';
-import { reconciledCsv } from './table-csv.js';
+import { reconciledCsv, TABLE_FILE } from './table-csv.js';
 
 /** The names of the files that accompany reconciled.csv. */
-export const TREE_FILE = 'tree.json';
+export const TREE_FILE = 'tree.bin';
 export const SIGNERS_FILE = 'signers.json';
+
+const FORMAT_LINE = utf8('concordat-tree 1\n');
+/** The number of leaves in every frame but the last. It is a power of two, so that a frame is a subtree of the base. */
+const FRAME_LEAVES = 4096;
+/** The maximum length of a frame, which is enough for leaves of the greatest length. */
+const MAX_FRAME_BYTES = 2 ** 29;
+
+interface Header extends CellStyle {
+  readonly list: ResultList;
+}
+
+const headerCodec = ({ schema }: WireRecordFormat) =>
+  struct<Header>({ isNeutral: bool, list: resultListCodec(schema) });
+const leavesCodec = list(bytes(MAX_LEAF_BYTES, 'leaf'), FRAME_LEAVES, 'list of leaves');
+
+/** Returns `reconciled.csv` and `tree.bin`. Both read the result's base while they are written. */
+export function wholeTableFiles(
+  result: Result,
+  style: CellStyle = { isNeutral: false },
+): Map<string, FileContent> {
+  return new Map<string, FileContent>([
+    [TABLE_FILE, reconciledCsv(result.base.format.schema, resultRows(result), style)],
+    [TREE_FILE, treeBytes(result, style)],
+  ]);
+}
+
+function* treeBytes({ base, list }: Result, { isNeutral }: CellStyle): Generator<Uint8Array> {
+  yield FORMAT_LINE;
+  yield* frame(headerCodec(base.format), { isNeutral, list });
+  for (let from = 0; from < base.summary.leaves; from += FRAME_LEAVES)
+    yield* frame(leavesCodec, base.encodedLeaves(from, FRAME_LEAVES));
+}
+
+function frame<T>(codec: Codec<T>, value: T): Uint8Array[] {
+  const encoded = encode(codec, value);
+  return [encode(u32, encoded.length), encoded];
+}
+
+type SealedRoots = Pick<Seal, 'root' | 'base' | 'header'>;
+
+/** Reads tree.bin from start to end, and checks it against a seal. Every method throws `NOT_VERIFIED` if it differs. */
+class TreeReader {
+  readonly header: Header;
+
+  constructor(
+    private readonly format: WireRecordFormat,
+    private readonly seal: SealedRoots,
+    private readonly file: InputFile,
+  ) {
+    if (!equalBytes(file.read(FORMAT_LINE.length), FORMAT_LINE))
+      inputError(file.path, `it is not a ${TREE_FILE} as it is written beside a result`);
+    this.header = this.#frame(headerCodec(format));
+    if (!equalBytes(resultRoot({ base: { format, summary: seal.base }, list: this.header.list }), seal.root))
+      this.refuse();
+  }
+
+  /** Yields the leaves of the base. They are well formed, but known to be the sealed ones only once the generator ends. */
+  *leaves(): Generator<{ readonly from: number; readonly leaves: Uint8Array[] }> {
+    const { root, leaves: count } = this.seal.base;
+    const subtrees: Uint8Array[] = [];
+    for (let from = 0; from < count; from += FRAME_LEAVES) {
+      const leaves = this.#frame(leavesCodec);
+      if (leaves.length !== Math.min(FRAME_LEAVES, count - from)) this.refuse();
+      subtrees.push(rootOfLeaves(hashEncodedLeaves(this.format, from, leaves) ?? this.refuse()));
+      yield { from, leaves };
+    }
+    if (this.file.remaining > 0 || !equalBytes(rootOfLeaves(joinBytes(subtrees)), root)) this.refuse();
+  }
+
+  refuse(): never {
+    return notSealed(this.file.path, `it is not the result of epoch ${this.seal.header.epoch}`);
+  }
+
+  #frame<T>(codec: Codec<T>): T {
+    const read = (length: number): Uint8Array =>
+      length > Math.min(this.file.remaining, MAX_FRAME_BYTES) ? this.refuse() : this.file.read(length);
+    const encoded = read(decode(u32, read(4)));
+    return unlessRefused(() => decode(codec, encoded)) ?? this.refuse();
+  }
+}
+
+function notSealed(file: string, reason: string): never {
+  return asVerification(file, () => receiptError('RESULT_NOT_SEALED', reason));
+}
+
+/**
+ * Rebuilds the result of a seal from tree.bin, with its base in `store`. The caller verifies the seal itself.
+ * @throws `NOT_VERIFIED`, `INPUT_UNREADABLE`
+ */
+export function readTree(
+  format: WireRecordFormat,
+  seal: SealedRoots,
+  file: string,
+  store: BaseStore,
+): Result {
+  return InputFile.use(file, (input) => {
+    const tree = new TreeReader(format, seal, input);
+    const receiver = store.receive(seal.base, store.empty);
+    for (const { from, leaves } of tree.leaves()) receiver.add(from, leaves);
+    return { base: receiver.finish() ?? tree.refuse(), list: tree.header.list };
+  });
+}
+
+/**
+ * Proves that a table is the result of a seal, byte for byte, with bounded memory. The caller verifies the seal itself.
+ * @throws `NOT_VERIFIED`, `INPUT_UNREADABLE`; `OUTPUT_FAILED` if a large table cannot be sorted in the temporary folder
+ */
+export function verifySealedTable(
+  format: WireRecordFormat,
+  seal: SealedRoots,
+  file: string,
+  treeFile = join(dirname(file), TREE_FILE),
+): { file: string; rows: number; undecidedKeys: number } {
+  return InputFile.use(file, (table) =>
+    InputFile.use(treeFile, (input) => {
+      const tree = new TreeReader(format, seal, input);
+      const { undecidedIds, undecidedRows } = tree.header.list;
+      const rows = expectLines(table, reconciledCsv(format.schema, sealedRows(format, tree), tree.header));
+      return { file, rows, undecidedKeys: undecidedIds.length + undecidedRows.length };
+    }),
+  );
+}
+
+/** Yields the rows that `resultRows` would, without a store. */
+function* sealedRows(format: WireRecordFormat, tree: TreeReader) {
+  for (const { from, leaves } of tree.leaves())
+    for (const [i, leaf] of leaves.entries()) {
+      const row = rowOf(format, from + i, leaf);
+      if (row && !row.isSuspended) yield { values: decodeRecord(format.schema, row.bytes) };
+    }
+  yield* tree.header.list.rows;
+}
+
+/** Checks that a file consists of a header and rows, given as lines, and returns the number of rows. */
+function expectLines(table: InputFile, lines: Iterable<string>): number {
+  let row = 0;
+  for (const line of lines) {
+    if (line === '') continue;
+    const expected = Buffer.from(line);
+    if (!expected.equals(table.read(expected.length)))
+      notSealed(table.path, `${row === 0 ? 'the header' : `row ${row}`} is not that of the sealed result`);
+    row++;
+  }
+  if (table.remaining > 0) notSealed(table.path, 'it continues after the last row of the sealed result');
+  return row - 1;
+}
 
 /**
  * Returns the path of the signers.json for a node's result folder. The file lies outside the folder, because
@@ -29,20 +197,6 @@ export const SIGNERS_FILE = 'signers.json';
  */
 export const signersPathOf = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
 
-/**
- * The maximum size of tree.json and signers.json in bytes, enough for the OPRF elements of four million keys.
- */
-const MAX_BYTES = 1 << 28;
-
-const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
-const treeShape = v.strictObject({
-  format: v.literal('concordat-tree'),
-  version: v.literal(1),
-  base: v.strictObject({ root: hex(32), leaves: whole, rows: whole }),
-  leaves: v.array(v.string()),
-  list: v.string(),
-  neutralised: v.boolean(),
-});
 const signersShape = v.strictObject({
   format: v.literal('concordat-root-signatures'),
   version: v.literal(1),
@@ -51,61 +205,6 @@ const signersShape = v.strictObject({
     v.maxLength(MAX_BANKS),
   ),
 });
-
-function readShaped<T>(file: string, name: string, shape: v.GenericSchema<unknown, T>): T {
-  const read = v.safeParse(shape, readJsonText(file, MAX_BYTES).json, { abortEarly: true });
-  return read.success
-    ? read.output
-    : inputError(file, `it is not a ${name} as it is written beside a result`);
-}
-
-/** Returns the text of `tree.json`: the leaves of the result's base, and its list. */
-export function treeJson({ base, list }: Result, { isNeutral }: CellStyle): string {
-  const document: v.InferInput<typeof treeShape> = {
-    format: 'concordat-tree',
-    version: 1,
-    base: { ...base.summary, root: toHex(base.summary.root) },
-    leaves: base.encodedLeaves(0, base.summary.leaves).map((leaf) => toHex(leaf)),
-    list: toHex(encode(resultListCodec(base.format.schema), list)),
-    neutralised: isNeutral,
-  };
-  return `${JSON.stringify(document)}\n`;
-}
-
-/**
- * Reads reconciled.csv and tree.json, and returns a function that rebuilds the result. That function throws
- * `RESULT_NOT_SEALED` unless writing the result's rows reproduces reconciled.csv byte for byte. It does not check the
- * result against a seal.
- * @throws `INPUT_UNREADABLE`
- */
-export function readResult(
-  format: WireRecordFormat,
-  table: string,
-  treeFile = join(dirname(table), TREE_FILE),
-): () => Result {
-  const read = readInput(table);
-  const bytes = Buffer.from(read.buffer, read.byteOffset, read.length);
-  const tree = readShaped(treeFile, TREE_FILE, treeShape);
-  const refuse = (where: string): never =>
-    receiptError('RESULT_NOT_SEALED', `${where} is not as a result is written`);
-  return () => {
-    const store = memoryBases(format);
-    const receiver = store.receive(tree.base, store.empty);
-    const leaves = tree.leaves.map((leaf) => fromHex(leaf));
-    if (!hashEncodedLeaves(format, 0, leaves)) refuse(TREE_FILE);
-    receiver.add(0, leaves);
-    const base = receiver.finish() ?? refuse(TREE_FILE);
-    const result = { base, list: decode(resultListCodec(format.schema), fromHex(tree.list)) };
-    let at = 0;
-    for (const piece of reconciledCsv(format.schema, resultRows(result), { isNeutral: tree.neutralised })) {
-      const expected = Buffer.from(piece);
-      if (!expected.equals(bytes.subarray(at, at + expected.length))) refuse('a row');
-      at += expected.length;
-    }
-    if (at !== bytes.length) refuse('its end');
-    return result;
-  };
-}
 
 /** Returns the text of `signers.json`, which is not confidential. */
 export const signaturesJson = (
@@ -125,8 +224,8 @@ export const signaturesJson = (
  * Reads `signers.json` without verifying the signatures.
  * @throws `INPUT_UNREADABLE`
  */
-export const readSignatures = (manifest: Manifest, file: string): RootSignature[] =>
-  readShaped(file, SIGNERS_FILE, signersShape).signatures.map(({ bank, signature }) => ({
-    bank: manifest.indexOf(bank),
-    signature,
-  }));
+export function readSignatures(manifest: Manifest, file: string): RootSignature[] {
+  const read = v.safeParse(signersShape, readJson(file), { abortEarly: true });
+  if (!read.success) inputError(file, `it is not a ${SIGNERS_FILE} as it is written beside a result`);
+  return read.output.signatures.map(({ bank, signature }) => ({ bank: manifest.indexOf(bank), signature }));
+}

@@ -36,7 +36,7 @@ export interface ShownResult {
 export function shownResultOf(
   details: Pick<
     OutcomeDetails,
-    'schema' | 'rows' | 'breaks' | 'patterns' | 'similarKeys' | 'tolerated' | 'unopened' | 'explanations'
+    'schema' | 'rowCounts' | 'breaks' | 'patterns' | 'similarKeys' | 'tolerated' | 'unopened' | 'explanations'
   >,
 ) {
   return {

@@ -83,10 +83,10 @@ export const WHOLE_RECORD = {
 export function differencesOf({
   breaks,
   tolerated,
-  rows,
+  rowCounts,
   unopened = [],
   similarKeys = [],
-}: Pick<OutcomeDetails, 'similarKeys' | 'breaks' | 'tolerated' | 'rows' | 'unopened'>): Differences {
+}: Pick<OutcomeDetails, 'similarKeys' | 'breaks' | 'tolerated' | 'rowCounts' | 'unopened'>): Differences {
   const keysIn = (...states: NamedBreak['state'][]): Set<string> =>
     new Set(breaks.filter(({ state }) => states.includes(state)).map(({ id }) => id));
   const open = keysIn('unresolved', 'unvouched');
@@ -99,8 +99,8 @@ export function differencesOf({
     unvouched: keysIn('unvouched').size,
     divergent: keysIn('divergent').size,
     decided: [...keysIn('divergent')].filter((id) => !open.has(id)).length,
-    rows: rows.length,
-    rowsAgreed: rows.filter(({ values }) => !values.includes(undefined)).length,
+    rows: rowCounts.all,
+    rowsAgreed: rowCounts.complete,
     tolerated: tolerated.reduce((sum, { banks }) => sum + banks.length, 0),
     unopened,
     unvouchedOf: holdersOf(breaks.filter(({ state }) => state === 'unvouched')),

@@ -29,11 +29,8 @@ export interface ReconcileOutcome extends OutcomeDetails {
   readonly manifest: ManifestDocument;
   /** The seal, or null if no agreement was reached; `report.agreement` is then false. */
   readonly seal: SealDocument | null;
-  /**
-   * The secrets needed to make receipts for `rows`. Keep them as confidential as the rows. Omitted without a
-   * seal.
-   */
-  readonly tree?: Result;
+  /** The sealed rows, with the salts that receipts need. Omitted without a seal. */
+  readonly result?: Result;
   /**
    * The signatures of the result root that receipts need, one from each honest executor that has the seal.
    */
@@ -151,7 +148,7 @@ export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeli
     report,
     manifest: manifestDocument(manifest),
     seal: sealed ? sealDocument(manifest, sealed.seal) : null,
-    ...(sealed?.outcome && { tree: { base: sealed.outcome.base, list: sealed.outcome.list } }),
+    ...(sealed?.outcome && { result: { base: sealed.outcome.base, list: sealed.outcome.list } }),
     rootSignatures: last.sealed.flatMap((output, bank) =>
       output && !adversaries.has(bank)
         ? (signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite) ?? [])
@@ -161,7 +158,7 @@ export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeli
   };
 }
 
-/** Returns the rows, breaks and explanations of the last epoch. They are empty if no agreement was reached. */
+/** Returns the breaks and explanations of the last epoch. They are empty if no agreement was reached. */
 export function dryRunDetails(
   { setup, consortium, last, adversaries }: FinishedRun,
   timeline: Timeline | null,
@@ -172,6 +169,14 @@ export function dryRunDetails(
   const result = shownResult(last, ids, reportOf, (bank) => !adversaries.has(bank));
   const context = { reportOf, schema, parameters: manifest.parameters, timeline };
   if (!result)
-    return { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [], explanations: [], ...context };
+    return {
+      rowCounts: { all: 0, complete: 0 },
+      breaks: [],
+      patterns: [],
+      tolerated: [],
+      unopened: [],
+      explanations: [],
+      ...context,
+    };
   return { ...nameOutcome(manifest, result.outcome, result.shown), ...context };
 }

@@ -2,14 +2,15 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
 import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/advice/similar-keys.js';
 import { discoverTruth } from '../../data/advice/truth-discovery.js';
-import type {
-  Explanation,
-  Outcome,
-  OutcomeRow,
-  ToleratedDifference,
-  UnopenedVersions,
+import {
+  contestedRows,
+  type Explanation,
+  type Outcome,
+  type OutcomeRow,
+  type ToleratedDifference,
+  type UnopenedVersions,
 } from '../../data/outcome/outcome.js';
-import { sortedRows } from '../../data/outcome/result.js';
+import { countRows } from '../../data/outcome/result.js';
 import { formatKey } from '../../data/records/record.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -37,10 +38,10 @@ export interface OutcomeDetails {
    * shown.
    */
   readonly reportOf?: string | null;
-  /** The schema, which gives the values of `rows` their meaning. */
+  /** The schema, which gives values their meaning. */
   readonly schema: Schema;
-  /** The reconciled records, in key-digest order; empty without agreement. */
-  readonly rows: readonly OutcomeRow[];
+  /** The number of reconciled rows, and of those in which every field is decided; 0 without agreement. */
+  readonly rowCounts: { readonly all: number; readonly complete: number };
   /** The differences between the inputs and the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
   /**
@@ -79,7 +80,7 @@ export function nameOutcome(
 ): Pick<
   OutcomeDetails,
   | 'schema'
-  | 'rows'
+  | 'rowCounts'
   | 'breaks'
   | 'unmaskedBreaks'
   | 'patterns'
@@ -89,8 +90,9 @@ export function nameOutcome(
   | 'explanations'
 > {
   const { unopened = [] } = outcome;
-  const rows = sortedRows(outcome);
-  const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
+  const all = countRows(outcome);
+  const partial = outcome.list.rows.filter(({ values }) => values.includes(undefined)).length;
+  const byKey = new Map(contestedRows(outcome).map((row) => [toHex(row.keyDigest), row]));
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
   // A custom reconcile function can return an explanation without its row. The digest then stands for the key.
   const keyOf = (keyDigest: Uint8Array): string => {
@@ -109,7 +111,7 @@ export function nameOutcome(
   };
   const named = {
     schema,
-    rows,
+    rowCounts: { all, complete: all - partial },
     breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)).map(withAdvice),
     patterns: breakPatterns(schema, visible.breaks),
     similarKeys: findSimilarKeys(schema, contestedKeys(schema, visible, rowOf)),

@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -62,7 +63,7 @@ describe('receipt', () => {
     expect(refusal(await receipt('Z'), 2)).toContain('--absent');
     expect(refusal(await receipt('a', '--absent'), 2)).toContain('normalises');
     expect(refusal(await run('receipt', '--key', 'A'), 2)).toContain('id, day');
-    refusal(await receipt('A', '--out', 'out/tree.json'), 2);
+    refusal(await receipt('A', '--out', 'out/tree.bin'), 2);
   });
 
   it('passes neither for a seal nor with another value', async () => {
@@ -92,15 +93,8 @@ describe('verify --result', () => {
       await result('out/reconciled.csv', '--schema', folder.write('other.json', { ...SCHEMA, version: 2 })),
       1,
     );
-    for (const change of [{ leaves: [] }, { list: '' }])
-      refusal(
-        await result(
-          'out/reconciled.csv',
-          '--tree',
-          folder.write('other.json', { ...folder.json('out/tree.json'), ...change }),
-        ),
-        1,
-      );
+    writeFileSync(folder.at('other.bin'), readFileSync(folder.at('out/tree.bin')).subarray(0, -1));
+    expect(refusal(await result('out/reconciled.csv', '--tree', 'other.bin'), 1)).toContain('other.bin');
   });
 
   it.each([

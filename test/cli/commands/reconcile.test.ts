@@ -37,7 +37,7 @@ const OUTPUTS = [
   'report.html',
   'seal.json',
   'signers.json',
-  'tree.json',
+  'tree.bin',
 ];
 
 describe('reconcile', () => {
@@ -116,11 +116,11 @@ describe('reconcile', () => {
     expect(report.files).toEqual(
       [
         'reconciled.csv',
+        'tree.bin',
         'breaks.csv',
         'explain.jsonl',
         'seal.json',
         'manifest.json',
-        'tree.json',
         'signers.json',
         'report.html',
       ].map((name) => `elsewhere/${name}`),

@@ -4,6 +4,7 @@ import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js'
 import { serveOperator } from '../../../src/node/operator/server.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
+import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
@@ -20,7 +21,10 @@ export async function served() {
   );
   const sealed = new Net(fixture, { datasets }).start().run().output(3, 'sealed')[0] as SealedOutput;
   const folder = new Folder();
-  replaceDirectory(folder.at('000000'), outcomeFiles({ manifest, bank: 'bank-3', sealed }));
+  replaceDirectory(
+    folder.at('000000'),
+    new Map([...outcomeFiles({ manifest, bank: 'bank-3', sealed }), ...wholeTableFiles(sealed.outcome!)]),
+  );
   const node = { now: 0, asked: 0, status: {} as Partial<NodeStatus> };
   const monitor = new Monitor(
     'bank-3',

@@ -1,6 +1,6 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
-import { verifySealedTable } from '../../../src/cli/commands/verify.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
@@ -14,7 +14,7 @@ import { commitmentStatement } from '../../../src/protocol/proposal/commitment.j
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
-import { signaturesJson } from '../../../src/report/files/tree-file.js';
+import { signaturesJson, verifySealedTable, wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { costTiles } from '../../../src/report/html/first-screen.js';
 import { comparedWithOprf, oprfFacts } from '../../../src/report/text/oprf-words.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
@@ -153,7 +153,10 @@ describe('an epoch with OPRF outputs', () => {
     });
     const sealed = run(['1111', '1122', '3333', '4445']).sealed[0]!;
     const { seal } = sealed;
-    replaceDirectory(folder.at('o'), outcomeFiles({ manifest, bank: 'a', sealed }));
+    replaceDirectory(
+      folder.at('o'),
+      new Map([...outcomeFiles({ manifest, bank: 'a', sealed }), ...wholeTableFiles(sealed.outcome!)]),
+    );
     folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
     const signatures = [0, 1, 2, 3].flatMap(
       (bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? [],
@@ -174,10 +177,9 @@ describe('an epoch with OPRF outputs', () => {
       expect(await said('9', flags)).toMatch(/absent$/);
     expect(requestOprfTranscript).toHaveBeenCalledOnce();
 
-    const tree = JSON.parse(folder.text('o/tree.json'));
-    for (const lie of [{ leaves: tree.leaves.toReversed() }]) {
-      folder.write('o/tree.json', JSON.stringify({ ...tree, ...lie }));
-      expect(verified).toThrow('not as a result is written');
-    }
+    // The file ends with the OPRF element of the last row.
+    const tree = readFileSync(folder.at('o/tree.bin'));
+    writeFileSync(folder.at('o/tree.bin'), tree.with(-1, tree.at(-1)! ^ 1));
+    expect(verified).toThrow('not the result');
   });
 });

@@ -68,7 +68,7 @@ describe('a local run', () => {
     const options = { schema, datasets: datasetsOf(4), seed: 1 };
     const local = await dryRun({ ...options, reconcile: differentEachTime() });
     const simulated = await datasetsOutcome({ ...options, reconcile: differentEachTime(), baseline: false });
-    expect([local.report.agreement, local.seal, local.rows]).toEqual([false, null, []]);
+    expect([local.report.agreement, local.seal, local.rowCounts.all]).toEqual([false, null, 0]);
     expect(comparable(local)).toEqual(comparable(simulated));
   });
 

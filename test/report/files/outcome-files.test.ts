@@ -36,14 +36,16 @@ const breaksOf = (result: BankResult): Record<string, string>[] => {
 
 describe('the files of a node’s outcome', () => {
   it('are those of a dry run reported for that bank, with a seal that holds', () => {
-    expect(textOf(own, 'reconciled.csv').split('\n')).toHaveLength(
-      sortedRows(own.sealed.outcome!).length + 2,
-    );
+    expect(textOf(own, 'changes.csv').split('\n')).toHaveLength(sortedRows(own.sealed.outcome!).length + 2);
     const [row] = breaksOf(own);
     expect(row).toMatchObject({ state: 'divergent', bank: 'bank-3', mine_is: 'other', dissenters: 'bank-3' });
     expect(row!.mine).toMatch(/987,?654/);
     const seal = readSeal(JSON.parse(textOf(own, 'seal.json')), fixture.manifest);
     expect(checkSeal(fixture.manifest, seal, fixture.suite).epoch).toBe(0);
+  });
+
+  it('list no change against a previous result with the same rows', () => {
+    expect(textOf(own, 'changes.csv', { previous: other.sealed.outcome })).toMatch(/^change,.*\n$/);
   });
 
   it('tell a bank nothing of what others hold and was not opened', () => {
@@ -75,7 +77,7 @@ describe('the files of a node’s outcome', () => {
   it('have the rows that a program gets from the same output, which is refused in the same cases', () => {
     const { manifest, sealed } = own;
     const { rows, breaks } = sealedTable(manifest, sealed);
-    expect(rows).toHaveLength(textOf(own, 'reconciled.csv').split('\n').length - 2);
+    expect(rows).toHaveLength(textOf(own, 'changes.csv').split('\n').length - 2);
     expect(breaks).toMatchObject([{ state: 'divergent', dissenters: ['bank-3'] }]);
     const changed = (change: object): string => codeOf(() => sealedTable(manifest, { ...sealed, ...change }));
     expect(changed({ outcome: null })).toBe('OUTCOME_MISSING');

@@ -107,7 +107,7 @@ describe('the breaks', () => {
 
   it('add up by bank and by field', () => {
     const differences = differencesOf({
-      rows: [],
+      rowCounts: { all: 0, complete: 0 },
       tolerated: [{ id: new Uint8Array(8), field: 'amount', banks: ['a'] }],
       breaks: [{ ...aBreak, id: '1', field: 'amount', difference: { units: 5n, text: '0.05' } }] as never,
     });

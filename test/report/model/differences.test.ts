@@ -16,8 +16,7 @@ const aBreak = (id: string, changes: Partial<NamedBreak> = {}): NamedBreak => ({
   support: 2,
   ...changes,
 });
-const row = (...values: (bigint | undefined)[]) => ({ keyDigest: new Uint8Array(32), values });
-const none = { breaks: [], tolerated: [], rows: [] };
+const none = { breaks: [], tolerated: [], rowCounts: { all: 0, complete: 0 } };
 const far = (units: bigint) => ({ units, text: String(units) });
 
 describe('the totals', () => {
@@ -46,9 +45,6 @@ describe('the totals', () => {
       ],
     });
   });
-
-  it('count as agreed the rows that have every field decided, an empty one too', () =>
-    expect(differencesOf({ ...none, rows: [row(1n), row(1n, undefined), row()] }).rowsAgreed).toBe(2));
 
   it('name who differs most first, and in what', () => {
     const breaks = [

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
@@ -53,7 +54,7 @@ describe('the report of a bank', () => {
   it('has the same result as that of any other', () => {
     expect([north.reportOf, west.reportOf, full.reportOf]).toEqual(['north', 'west', null]);
     for (const { report } of [north, west]) expect(report.resultRoot).toBe(full.report.resultRoot);
-    expect(west.rows).toEqual(full.rows);
+    expect(sortedRows(west.result!)).toEqual(sortedRows(full.result!));
   });
 
   it('names the key of a record that it alone holds, and nobody else’s', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
@@ -28,14 +29,18 @@ describe('a key that two of four banks hold', () => {
   };
 
   it('stays closed under the private profile, and its break says why', async () => {
-    const { report, rows, breaks } = await datasetsOutcome({
+    const { report, result, breaks } = await datasetsOutcome({
       schema,
       datasets,
       seed: 1,
       profile: 'private',
     });
     expect([report.agreement, report.violations]).toEqual([true, []]);
-    expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n]);
+    expect(
+      sortedRows(result!)
+        .map(({ values }) => values[0])
+        .sort(),
+    ).toEqual([1n, 2n, 3n]);
     expect(breaks.map(({ reason }) => reason)).toEqual([
       'held by too few: 2 of 4 hold it, and the private profile discloses a key only if 3 do',
     ]);
@@ -44,9 +49,13 @@ describe('a key that two of four banks hold', () => {
 
   it('is disclosed under the shared profile, also if one holder is late', async () => {
     const adversaries = { south: 'late-inclusion' };
-    const { report, rows, breaks } = await datasetsOutcome({ schema, datasets, seed: 1, adversaries });
+    const { report, result, breaks } = await datasetsOutcome({ schema, datasets, seed: 1, adversaries });
     expect([report.agreement, report.violations, breaks]).toEqual([true, [], []]);
-    expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n, 77n]);
+    expect(
+      sortedRows(result!)
+        .map(({ values }) => values[0])
+        .sort(),
+    ).toEqual([1n, 2n, 3n, 77n]);
   });
 });
 

@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -80,7 +81,8 @@ function countedByHand(banks: typeof copies): Counted {
   return { disputed, ...counts };
 }
 
-function expectAsCounted({ report, explanations, breaks, rows }: ReconcileOutcome, counted: Counted): void {
+function expectAsCounted({ report, explanations, breaks, result }: ReconcileOutcome, counted: Counted): void {
+  const rows = sortedRows(result!);
   expect([report.agreement, report.violations]).toEqual([true, []]);
   const { disputed, ...classes } = counted;
   const open = [...disputed].filter(([, fields]) => [...fields.values()].includes(null)).map(([key]) => key);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -37,8 +38,8 @@ function cellsOfMost(honest: typeof copies): Cells {
 }
 
 /** Cells that came out otherwise than most honest copies have them: with another value, or with none. */
-function compare(expected: Cells, { rows }: ReconcileOutcome): { wrong: string[]; open: string[] } {
-  const found = new Map(rows.map(({ keyDigest, values }) => [toHex(keyDigest), values]));
+function compare(expected: Cells, { result }: ReconcileOutcome): { wrong: string[]; open: string[] } {
+  const found = new Map(sortedRows(result!).map(({ keyDigest, values }) => [toHex(keyDigest), values]));
   const [wrong, open]: [string[], string[]] = [[], []];
   for (const [cell, value] of expected) {
     const [key, field] = cell.split('/');
@@ -125,7 +126,9 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
     expect(of('unvouched')).toHaveLength(outcome.report.keys.unvouched);
     expect(of('unvouched').length).toBeGreaterThan(0);
     for (const { key } of of('divergent')) expect(key).toMatch(/^\d+$/);
-    const rows = new Set(outcome.rows.map(({ values }) => formatKey(schema, values as Value[])));
+    const rows = new Set(
+      sortedRows(outcome.result!).map(({ values }) => formatKey(schema, values as Value[])),
+    );
     for (const { key } of of('divergent')) expect(rows.has(key!)).toBe(true);
     for (const { key, value, supporters } of outcome.explanations) {
       expect(rows.has(key)).toBe(true);
@@ -142,7 +145,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
     const named = await datasetsOutcome({ ...same, datasets: byName });
     expect(named.report.resultRoot).toBe(forwards.report.resultRoot);
     const reversed = await datasetsOutcome({ ...same, datasets: [...copies].reverse() });
-    const sorted = ({ rows }: ReconcileOutcome) => rows.map(({ values }) => values);
+    const sorted = ({ result }: ReconcileOutcome) => sortedRows(result!).map(({ values }) => values);
     expect(sorted(reversed)).toEqual(sorted(forwards));
     expect(forwards.report.perBank.find(({ id }) => id === 'bank-05')!.state).toBe('silent');
   });

@@ -4,6 +4,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { FieldRule, KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { LocalRunOptions } from '../../../src/protocol/local/options.js';
@@ -46,8 +47,8 @@ const highestButF: FieldRule = ({ sorted, faults }) => sorted.at(-1 - faults);
 
 const run = (options: Partial<LocalRunOptions> = {}): Promise<ReconcileOutcome> =>
   datasetsOutcome({ schema, datasets, ...options });
-const cellOf = ({ rows }: ReconcileOutcome, id: bigint, field: number) =>
-  rows.find(({ values }) => values[0] === id)?.values[field];
+const cellOf = ({ result }: ReconcileOutcome, id: bigint, field: number) =>
+  sortedRows(result!).find(({ values }) => values[0] === id)?.values[field];
 const sound = ({ report }: ReconcileOutcome): void => {
   expect([report.agreement, report.violations]).toEqual([true, []]);
 };
@@ -142,8 +143,8 @@ describe('a function that computes the whole result', () => {
         explanations: [],
       };
     };
-    const { report, rows, seal } = await run({ reconcile: empty });
-    expect([report.agreement, report.violations, rows]).toEqual([true, [], []]);
+    const { report, rowCounts, seal } = await run({ reconcile: empty });
+    expect([report.agreement, report.violations, rowCounts.all]).toEqual([true, [], 0]);
     expect(report.resultRoot).toBe(toHex(root));
     expect(seal).not.toBeNull();
     expect(requests).toHaveLength(4);

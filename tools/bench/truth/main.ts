@@ -6,6 +6,7 @@
 // --rules-only applies the rules to the input that an epoch of honest banks would produce, without running one.
 // --scored-only uses only the flights with a gold answer. The rules decide the same, but advice has less to learn from.
 // --without-airlines drops the claims of the airlines' sites, from which the gold standard comes.
+
 import { deepStrictEqual } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { isOpened } from '../../../src/data/conflict/key-class.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { sortedRows } from '../../../src/data/outcome/result.js';
 import { agree, compareValues } from '../../../src/data/resolve/claims.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
 import { Dataset } from '../../../src/index.js';
@@ -46,13 +48,14 @@ const linesOf = (file: Buffer): string[][] =>
     .map((line) => line.split('\t').map((cell) => cell.trim()))
     .filter(([first]) => first);
 
-async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof nameOutcome>> {
+async function resultOf(tables: readonly Value[][][]) {
   const faults = maxFaults(tables.length);
   const request = requestOf(schema, faults, tables, {
     opened: ({ classification }) => isOpened(classification),
   });
-  const direct = nameOutcome(request, reconcileOutcome(request));
-  if (flags['rules-only']) return direct;
+  const outcome = reconcileOutcome(request);
+  const rows = sortedRows(outcome);
+  if (flags['rules-only']) return { ...nameOutcome(request, outcome), rows };
   const datasets = tables.map((rows, i) => ({
     id: request.banks[i]!,
     dataset: Dataset.fromRecords(schema, rows),
@@ -64,8 +67,8 @@ async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof
     statistics: 'none',
     reportOf: datasets[0]!.id,
   });
-  deepStrictEqual([result.report.agreement, result.rows], [true, direct.rows]);
-  return result;
+  deepStrictEqual([result.report.agreement, sortedRows(result.result!)], [true, rows]);
+  return { ...result, rows };
 }
 
 /**

@@ -1,0 +1,90 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { countRows, resultChanges, resultRows, sortedRows } from '../../../src/data/outcome/result.js';
+import { resultRoot } from '../../../src/data/outcome/result-tree.js';
+import type { Seal } from '../../../src/protocol/seal/seal.js';
+import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
+import { readTree, verifySealedTable, wholeTableFiles } from '../../../src/report/files/tree-file.js';
+import { Folder } from '../../cli/folder.js';
+import { codeOf } from '../../code-of.js';
+import { anyHistory, outcomesOf, schema } from '../../data/outcome/history-fixture.js';
+import { requestOf } from '../../data/outcome/reconcile-fixture.js';
+
+const format = { schema, oprf: null };
+const folder = new Folder();
+const table = folder.at('reconciled.csv');
+const tree = folder.at('tree.bin');
+afterAll(() => folder.remove());
+
+/** Writes the files of an outcome, and returns the members of its seal that they are checked against. */
+function write(outcome: Outcome) {
+  for (const [name, pieces] of wholeTableFiles(outcome))
+    writeFileSync(folder.at(name), Buffer.concat(Array.from(pieces, (piece) => Buffer.from(piece))));
+  return { root: outcome.root, base: outcome.base.summary, header: { epoch: 0 } as Seal['header'] };
+}
+
+describe('the files of a whole table', () => {
+  it('verify and give the result back after any history, with its tombstones and suspended rows', () => {
+    fc.assert(
+      fc.property(anyHistory, (history) => {
+        const outcome = outcomesOf(history).at(-1)!;
+        const seal = write(outcome);
+        expect(verifySealedTable(format, seal, table).rows).toBe(countRows(outcome));
+        const read = readTree(format, seal, tree, memoryBases(format));
+        expect(resultRoot(read)).toEqual(outcome.root);
+        expect(sortedRows(read)).toEqual(sortedRows(outcome));
+      }),
+      { numRuns: 25 },
+    );
+  });
+
+  it('verify if the base takes several frames', () => {
+    const rows = Array.from({ length: 4096 }, (_, id) => [BigInt(id), 0n, 0n]);
+    const seal = write(reconcileOutcome(requestOf(schema, 0, [rows])));
+    expect(verifySealedTable(format, seal, table).rows).toBe(4096);
+  });
+
+  it('are refused if a byte of the tree is changed, cut off or added', () => {
+    const agreed = { held: [1, 1, 1, 1] };
+    const history = [
+      [agreed, agreed, agreed],
+      [{ held: [null, null, null, null] }, { held: [0, 1, 2, 3] }, agreed],
+    ];
+    const seal = write(outcomesOf(history).at(-1)!);
+    const bytes = readFileSync(tree);
+    const damaged = [Buffer.concat([bytes, Buffer.of(0)])];
+    for (let at = 0; at < bytes.length; at += 5)
+      damaged.push(bytes.subarray(0, at), Buffer.from(bytes.with(at, bytes[at]! ^ 2)));
+    for (const each of damaged) {
+      writeFileSync(tree, each);
+      const expected = each.toString('latin1').startsWith('concordat-tree 1\n')
+        ? 'NOT_VERIFIED'
+        : 'INPUT_UNREADABLE';
+      expect(codeOf(() => verifySealedTable(format, seal, table))).toBe(expected);
+      expect(codeOf(() => readTree(format, seal, tree, memoryBases(format)))).toBe(expected);
+    }
+  });
+});
+
+it('changes.csv turns the table of each epoch into that of the next', () => {
+  fc.assert(
+    fc.property(anyHistory, (history) => {
+      const lines = new Map<string, string>();
+      let previous: Outcome | null = null;
+      for (const outcome of outcomesOf(history)) {
+        for (const text of [...changesCsv(schema, resultChanges(previous, outcome))].slice(1)) {
+          const [change, id] = text.split(',') as [string, string];
+          expect(lines.has(id)).toBe(change !== 'added');
+          if (change === 'removed') lines.delete(id);
+          else lines.set(id, text.slice(change.length + 1));
+        }
+        expect([...lines.values()].sort()).toEqual([...reconciledCsv(schema, resultRows(outcome))].slice(1));
+        previous = outcome;
+      }
+    }),
+    { numRuns: 25 },
+  );
+});
