@@ -24,7 +24,7 @@ import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from './sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
-import { type BankError, EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
+import { type BankError, EPOCH_SYNC_TIMERS, EpochSync, gracePeriodOf, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import { type Effects, type Input, Outbox } from './wire/effects.js';
@@ -75,13 +75,22 @@ export interface BankCoreOptions {
   readonly initialSymbols?: number | undefined;
 }
 
+/** The timer that fires when banks that are behind have had time to fetch the data of a large epoch. */
+const RELEASE_TIMER = 'release-epoch';
+/** An epoch with this many claims is dropped from memory on {@link RELEASE_TIMER}, and not only after the next one. */
+const MANY_CLAIMS = 100_000;
+
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
 const BANK_TIMERS: ReadonlySet<string> = new Set([
   ...EPOCH_SYNC_TIMERS,
   RATE_LIMIT_TIMER,
   BASE_FETCH_TIMER,
   BASE_SERVE_TIMER,
+  RELEASE_TIMER,
 ]);
+
+const isLargeAndFinished = (epoch: Epoch | null): boolean =>
+  epoch?.finished === true && epoch.claimCount >= MANY_CLAIMS;
 
 type StartInput = Extract<Input, { type: 'start' }>;
 
@@ -166,6 +175,8 @@ export class Bank {
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
+  /** The root of the base that the last epoch which this bank left has sealed. */
+  #previousBase: Uint8Array | null = null;
 
   /**
    * Creates a bank, or restores one from its log and chain state. It does nothing until its first input.
@@ -297,6 +308,7 @@ export class Bank {
    * proven.
    */
   step(input: Input): Effects {
+    const alreadyFinished = this.#epoch?.finished ? this.#epoch : null;
     switch (input.type) {
       case 'start':
         this.#start(input);
@@ -348,6 +360,8 @@ export class Bank {
     const needed = this.#epoch?.awaitedBase ?? this.next.base;
     this.#baseFetcher.want(needed && !this.#bases.get(needed.root) ? needed : null);
     if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
+    if (this.#epoch !== alreadyFinished && isLargeAndFinished(this.#epoch))
+      this.#outbox.timer(RELEASE_TIMER, gracePeriodOf(this.options.manifest));
     const effects = this.#outbox.take();
     const prefix = `${this.#chain.epoch}/`;
     const named = (id: string): string => (BANK_TIMERS.has(id) ? id : prefix + id);
@@ -384,12 +398,7 @@ export class Bank {
         this.#guard(this.index, () => this.#epoch?.moveTo(records));
         return;
       }
-      // The default store keeps the last two results. A bank that is still in the last epoch may need both.
-      const older = this.#previous?.seal?.base;
-      if (older && !this.options.bases) this.#pruneBases(older.root);
-      this.#previous = this.#epoch;
-      this.#chain = next;
-      this.#resetEpochState();
+      this.#leaveEpoch(next);
     }
     const { manifest, suite, secrets, index } = this.options;
     this.#wal.expectRun(this.#chain.epoch, run);
@@ -442,6 +451,23 @@ export class Bank {
     if (this.#wal.isMuted(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
     this.#epochSync.onEpochStarted();
+  }
+
+  /** Moves from the finished epoch to the next one, which has not started yet. */
+  #leaveEpoch(next: ChainState): void {
+    // The default store keeps the last two results. A bank that is still in the last epoch may need both.
+    if (this.#previousBase && !this.options.bases) this.#pruneBases(this.#previousBase);
+    this.#previousBase = this.#epoch!.seal!.base.root;
+    this.#previous = this.#epoch;
+    this.#epoch = null;
+    this.#chain = next;
+    this.#resetEpochState();
+  }
+
+  /** Frees the records of a large finished epoch. A bank that is still behind fetches its seal and its base instead. */
+  #releaseLargeEpoch(): void {
+    if (isLargeAndFinished(this.#epoch)) this.#leaveEpoch(this.next);
+    if (isLargeAndFinished(this.#previous)) this.#previous = null;
   }
 
   #pruneBases(before: Uint8Array): void {
@@ -505,6 +531,7 @@ export class Bank {
   #onTimer(id: string): void {
     const prefix = `${this.#chain.epoch}/`;
     if (id === RATE_LIMIT_TIMER) this.#rateLimiter.onTimer();
+    else if (id === RELEASE_TIMER) this.#releaseLargeEpoch();
     else if (id === BASE_FETCH_TIMER) this.#baseFetcher.onTimer();
     else if (id === BASE_SERVE_TIMER) this.#baseServer.onTimer();
     else if (EPOCH_SYNC_TIMERS.has(id)) this.#epochSync.onTimer(id);

@@ -149,6 +149,11 @@ export class Epoch implements ConsensusApplication {
     return this.#finalizer.awaitedBase;
   }
 
+  /** The number of records that this bank claims, which determines how much memory the epoch holds. */
+  get claimCount(): number {
+    return this.context.own.claims.records.size;
+  }
+
   /** The agreed draft, once this bank has it. */
   get agreed(): EpochContext['lastAgreed'] {
     return this.#finalizer.read;

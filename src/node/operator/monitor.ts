@@ -183,6 +183,9 @@ export class Monitor {
       case 'disclosed':
         this.totals.disclosed++;
         break;
+      case 'base-fetched':
+        this.notice('info', `This bank fetched a sealed table of ${event.base.rows} rows from the other banks.`);
+        break;
       case 'refused':
         this.traffic(name(event.from)).refused++;
         count(this.messageRefusals, event.code);

@@ -120,6 +120,24 @@ describe('an executor that was left out and lacks the data', () => {
     }
   });
 
+  it('signs only once it has stored the base of that result', () => {
+    const silent = inputs()
+      .filter((bank) => bank !== leader)
+      .slice(0, 2);
+    let isServed = false;
+    const withholding = (packet: Packet) => (isServed || packet.message.type !== 'base-part' ? [packet] : []);
+    const net = leftOut({ byzantine: Object.fromEntries(others(fixture).map((bank) => [bank, withholding])) }, silent);
+    const signers = () => out().filter((bank) => net.packets('result').some(({ from }) => from === bank));
+    net.start().run(20 * DELTA);
+    expect(net.packets('base-request').length).toBeGreaterThan(0);
+    expect(signers()).toEqual([]);
+    isServed = true;
+    net.run(60 * DELTA);
+    expect(signers()).toEqual(out());
+    const { base } = net.output(leader, 'sealed')[0]!.seal;
+    for (const bank of out()) expect(net.output(bank, 'base-fetched')).toMatchObject([{ base }]);
+  });
+
   it('does not sign what f executors made up', () => {
     const byzantineBanks = inputs()
       .filter((bank) => bank !== leader)

@@ -20,7 +20,7 @@ beforeAll(async () => {
 
 const refusal = expect.objectContaining({ code: 'CLAIMS_OTHER_BASE' });
 
-/** Replaces a bank by one that has its chain and an empty store. */
+/** Replaces a bank by one that has its chain and an empty default store. */
 function loseBases(net: Net, index: number): Bank {
   const { manifest, secrets, suite } = fixture;
   const bank = new Bank({ manifest, index, secrets: secrets[index]!, suite, chain: net.banks[index]!.next });
@@ -69,10 +69,7 @@ describe('a bank fetches the sealed base', () => {
   it('after it was away, and has accepted the seal without the rows', () => {
     const net = new Net(fixture, { absent: [victim] }).start().run();
     const sealed = net.output(others(fixture, victim)[0]!, 'sealed')[0]!;
-    net.restart(victim);
-    // A later epoch's message is all that the bank could hear of them, so it cannot fetch the epoch's records.
-    for (const bank of others(fixture, victim)) net.banks[bank]!.step({ type: 'timer', id: 'none' });
-    const returned = new Net(fixture, {
+    const returned: Net = new Net(fixture, {
       onStep: (bank, _, { output }) => {
         for (const event of output)
           if (event.type === 'history-request') {
@@ -106,6 +103,7 @@ describe('a bank fetches the sealed base', () => {
 describe('a bank keeps in memory', () => {
   it('the last two results, and the one that it is working on', () => {
     const net = new Net(fixture);
+    for (const bank of all) loseBases(net, bank);
     for (let epoch = 0; epoch < 4; epoch++) net.start().run();
     const isServed = net.output(0, 'sealed').map(({ seal: { base } }) => {
       const bytes = fixture.encode({ type: 'base-request', root: base.root, height: 4, subtrees: [0] });
