@@ -24,7 +24,13 @@ import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from './sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
-import { type BankError, EPOCH_SYNC_TIMERS, EpochSync, gracePeriodOf, missedEpochOutput } from './sync/epoch-sync.js';
+import {
+  type BankError,
+  EPOCH_SYNC_TIMERS,
+  EpochSync,
+  gracePeriodOf,
+  missedEpochOutput,
+} from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import { type Effects, type Input, Outbox } from './wire/effects.js';

@@ -184,7 +184,10 @@ export class Monitor {
         this.totals.disclosed++;
         break;
       case 'base-fetched':
-        this.notice('info', `This bank fetched a sealed table of ${event.base.rows} rows from the other banks.`);
+        this.notice(
+          'info',
+          `This bank fetched a sealed table of ${event.base.rows} rows from the other banks.`,
+        );
         break;
       case 'refused':
         this.traffic(name(event.from)).refused++;

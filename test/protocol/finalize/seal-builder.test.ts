@@ -126,7 +126,10 @@ describe('an executor that was left out and lacks the data', () => {
       .slice(0, 2);
     let isServed = false;
     const withholding = (packet: Packet) => (isServed || packet.message.type !== 'base-part' ? [packet] : []);
-    const net = leftOut({ byzantine: Object.fromEntries(others(fixture).map((bank) => [bank, withholding])) }, silent);
+    const net = leftOut(
+      { byzantine: Object.fromEntries(others(fixture).map((bank) => [bank, withholding])) },
+      silent,
+    );
     const signers = () => out().filter((bank) => net.packets('result').some(({ from }) => from === bank));
     net.start().run(20 * DELTA);
     expect(net.packets('base-request').length).toBeGreaterThan(0);

@@ -4,13 +4,22 @@ import { layerAbove } from '../../../src/crypto/merkle/layers.js';
 import type { Base, BaseStore } from '../../../src/data/base/base.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer, MAX_POSTPONEMENTS } from '../../../src/protocol/sync/base-server.js';
 import type { BasePartMessage, BaseRequestMessage } from '../../../src/protocol/wire/base-messages.js';
 import { Outbox } from '../../../src/protocol/wire/effects.js';
 import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
-import { consortium, DELTA, type Fixture, LEDGER } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
+
+const schema = defineSchema({
+  name: 'notes',
+  version: 1,
+  absence: 'vote',
+  key: ['id'],
+  fields: { id: { type: 'integer' }, note: { type: 'string', maxLength: 16_000 } },
+});
 
 let fixture: Fixture;
 /** The store of all three peers. */
@@ -18,22 +27,25 @@ let peers: BaseStore;
 /** A table of 600 rows, and the same after three rows changed. */
 let first: Base;
 let second: Base;
-/** A table of 40 rows of 60 kB, which takes three parts of leaves. */
+/** A table of 160 rows of 16 kB, which takes three parts of leaves. */
 let heavy: Base;
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
 function put(base: Base, ids: readonly number[], note: string): Base {
-  const { entries } = Dataset.fromRecords(LEDGER, ids.map((id) => [BigInt(id), 0n, note]));
+  const { entries } = Dataset.fromRecords(
+    schema,
+    ids.map((id) => [BigInt(id), note]),
+  );
   return base.apply({ salt: new Uint8Array(32), records: entries, removed: [], suspended: [] });
 }
 
 beforeAll(async () => {
-  fixture = await consortium(4, 1);
+  fixture = await consortium(4, 1, { schema });
   peers = memoryBases(fixture.manifest);
   first = put(peers.empty, range(600), 'first');
   second = put(first, [7, 300, 600], 'second');
-  heavy = put(peers.empty, range(40), 'x'.repeat(60_000));
+  heavy = put(peers.empty, range(160), 'x'.repeat(16_000));
 });
 
 function contextOf(self: number) {
@@ -118,14 +130,16 @@ describe('a bank that lacks a base', () => {
   it('can start from a base that is unrelated, longer or shorter', () => {
     const small = put(peers.empty, range(3), 'small');
     const client = new Client();
-    for (const base of [second, first, small, put(small, range(300), 'grown')]) client.fetch(base).expectToHold(base);
+    for (const base of [second, first, small, put(small, range(300), 'grown')])
+      client.fetch(base).expectToHold(base);
   });
 
   const withChildren =
     (height: number, change: (children: readonly Uint8Array[]) => Uint8Array[]): Behaviour =>
     (part) =>
       part.height === height ? { ...part, children: part.children.map(change) } : part;
-  const flipped = (children: readonly Uint8Array[]) => children.map((child) => child.map((byte, i) => (i ? byte : byte ^ 1)));
+  const flipped = (children: readonly Uint8Array[]) =>
+    children.map((child) => child.map((byte, i) => (i ? byte : byte ^ 1)));
   const halves = (bytes: Uint8Array) => range(bytes.length / 32).map((i) => bytes.slice(32 * i, 32 * i + 32));
 
   it.each<[string, Behaviour]>([
@@ -188,12 +202,16 @@ describe('a bank that lacks a base', () => {
   it('gets large records in parts of bounded size', () => {
     const client = new Client().fetch(heavy);
     client.expectToHold(heavy);
-    expect(client.verdicts).toEqual(['taken', 'taken', 'complete']);
+    expect(client.verdicts).toEqual(['taken', 'taken', 'taken', 'complete']);
   });
 });
 
 describe('a bank that serves a base', () => {
-  const request = (base: Base, height: number, subtrees: number[]) => ({ root: base.summary.root, height, subtrees });
+  const request = (base: Base, height: number, subtrees: number[]) => ({
+    root: base.summary.root,
+    height,
+    subtrees,
+  });
 
   it('refuses subtrees that the base cannot have', () => {
     const { server, sent } = serverOf(peers);
@@ -211,11 +229,12 @@ describe('a bank that serves a base', () => {
   });
 
   it('defers a request once a peer has had 8 MiB within Δ', () => {
-    const { server, sent, outbox } = serverOf(peers);
-    server.onRequest(0, request(heavy, 4, [1]));
+    const { server, sent, outbox, rateLimiter } = serverOf(peers);
+    server.onRequest(0, request(heavy, 4, [1, 2, 3, 4]));
     expect(outbox.take().timers).toContainEqual({ id: BASE_SERVE_TIMER, after: DELTA });
-    for (let i = 0; i < 20; i++) server.onRequest(0, request(heavy, 4, [1]));
+    for (let i = 0; i < 20; i++) server.onRequest(0, request(heavy, 4, [1, 2, 3, 4]));
     expect(sent()).toHaveLength(8);
+    rateLimiter.reset();
     server.onTimer();
     expect(sent()).toHaveLength(1);
   });

@@ -63,7 +63,9 @@ describe('a bank fetches the sealed base', () => {
     expect(net.output(victim, 'base-fetched')).toEqual([{ type: 'base-fetched', base: before!.seal.base }]);
     expect(after!.inputs).toEqual(all);
     expect(net.output(victim, 'sealed')[1]!.outcome!.root).toEqual(after!.seal.root);
-    expect(net.outputs.flat().filter(({ type }) => type === 'base-served')).toMatchObject([{ to: victim, leaves: 25 }]);
+    expect(net.outputs.flat().filter(({ type }) => type === 'base-served')).toMatchObject([
+      { to: victim, leaves: 25 },
+    ]);
   });
 
   it('after it was away, and has accepted the seal without the rows', () => {
