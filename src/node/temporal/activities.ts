@@ -2,7 +2,7 @@
 
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { WithStartWorkflowOperation } from '@temporalio/client';
@@ -17,10 +17,12 @@ import { replaceFile } from '../../system/output.js';
 import { builtProgram } from '../../system/thread.js';
 import { epochFolder } from '../ledger/files.js';
 import { readConfig } from '../service/config.js';
-import { errorFields, type NodeLog } from '../service/logger.js';
+import { errorFields, type LogFields, type NodeLog } from '../service/logger.js';
 import { genesisConfiguration, latestConfiguration, readManifestFile } from '../service/reconfiguration.js';
 import { readProgress } from '../service/result-writer.js';
 import { combinedSealFile, type PartitionedBank, partitionConfig } from '../setup/partitions.js';
+import { nodeFileSystem } from '../storage/file-system.js';
+import { FileLock } from '../storage/lock.js';
 import { claimFolder } from './copy-guard.js';
 import type { LogLine } from './job-process.js';
 import type { Activities, CombinedSeal, SwapResult, TokenSwap } from './workflows.js';
@@ -31,13 +33,14 @@ const CLOSE_TIMEOUT_MS = 60_000;
 /** Returns the activities of a bank. */
 export function createActivities(bank: PartitionedBank, log: NodeLog): Activities {
   return {
-    runPartition: (partition, epoch) => asActivity(log, () => runPartition(bank, partition, epoch, log)),
-    combineSeals: (epoch) => asActivity(log, () => combineSeals(bank, epoch)),
+    runPartition: (partition, epoch) =>
+      asActivity(log, { partition, epoch }, () => runPartition(bank, partition, epoch, log)),
+    combineSeals: (epoch) => asActivity(log, { epoch }, () => combineSeals(bank, epoch)),
   };
 }
 
 /** Sends heartbeats while `work` runs, and keeps the messages of its errors out of Temporal. */
-async function asActivity<T>(log: NodeLog, work: () => Promise<T>): Promise<T> {
+async function asActivity<T>(log: NodeLog, subject: LogFields, work: () => Promise<T>): Promise<T> {
   const context = Context.current();
   const timer = setInterval(() => context.heartbeat(), context.info.heartbeatTimeoutMs! / 4);
   try {
@@ -45,7 +48,7 @@ async function asActivity<T>(log: NodeLog, work: () => Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof ApplicationFailure) throw error;
     const fields = errorFields(error);
-    log.write('error', 'activity failed', fields);
+    log.write('error', 'activity failed', { ...subject, ...fields });
     throw failure(fields.code);
   } finally {
     clearInterval(timer);
@@ -79,6 +82,9 @@ async function runPartition(bank: PartitionedBank, partition: number, epoch: num
   // A state folder that is not mounted must not be created, nor become the registered one.
   if (!existsSync(directory))
     throw failure('LOG_MISSING', 'this worker has no state folder of the partition');
+  // The node takes the lock itself. This only saves starting a process that would fail.
+  for (const store of readdirSync(directory).filter((name) => name.startsWith('from-')))
+    await FileLock.expectFree(nodeFileSystem, join(directory, store, 'lock'));
   if (!(await claimFolder(directory, swap))) {
     const reason = `this folder is not the one that was started last, according to the workflow ${workflowId}`;
     log.write('error', 'folder is a copy', { partition, reason });

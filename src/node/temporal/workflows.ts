@@ -45,6 +45,8 @@ export async function concordatEpoch(request: EpochRequest): Promise<CombinedSea
   const { runPartition, combineSeals } = proxyActivities<Activities>({
     scheduleToCloseTimeout: timeoutMs,
     heartbeatTimeout: heartbeatTimeoutMs,
+    // Otherwise the worker that runs this workflow would take the partitions itself.
+    allowEagerDispatch: false,
     // The other banks wait for this one only briefly, so the pauses between attempts stay short.
     retry: { initialInterval: '1s', maximumInterval: '10s' },
   });

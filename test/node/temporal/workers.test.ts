@@ -5,6 +5,7 @@ import { chmodSync, cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
@@ -89,6 +90,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
 
   beforeAll(async () => {
     build();
+    Runtime.install({ logger: new DefaultLogger('ERROR') });
     folder = new Folder();
     const port = await reservePort();
     address = `127.0.0.1:${port}`;
@@ -102,9 +104,8 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
       folder.write(`${bank}.csv`, payments(bank === 'west' ? 100 : 1));
     }
     folder.write('schema.json', textOf('examples/partitions/schema.json'));
-    // The 32 nodes share one machine, so messages are slow.
     const terms = JSON.parse(textOf('examples/partitions/consortium.json'));
-    folder.write('consortium.json', { ...terms, banks, delta: 5000 });
+    folder.write('consortium.json', { ...terms, banks, delta: 1500 });
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(
@@ -132,11 +133,11 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     await until(() => logged('worker started').length === 6);
     const example = start(process.execPath, join(ROOT, 'examples/partitions/bank.mjs'), 'west', '0', address);
     const epochs = Promise.all([
-      runEpoch({ folder: folder.at('north'), address, epoch: 0, heartbeatTimeoutMs: 5000 }),
-      runEpoch({ folder: folder.at('south'), address, epoch: 0 }),
+      runEpoch({ folder: folder.at('north'), address, epoch: 0, parallel: 4, heartbeatTimeoutMs: 5000 }),
+      runEpoch({ folder: folder.at('south'), address, epoch: 0, parallel: 4 }),
       concurrently(
         folder.path,
-        ...`partitions run --folder east --epoch 0 --json --address ${address}`.split(' '),
+        ...`partitions run --folder east --epoch 0 --parallel 4 --json --address ${address}`.split(' '),
       ),
       example.stdout!.toArray(),
     ]);
@@ -145,7 +146,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     const { pid, partition } = await until(() => logged('epoch begun', { bank: 'north' })[0]);
     const victim = northWorkers.find((worker) => worker.pid === pid)!;
     process.kill(-victim.pid!, 'SIGSTOP');
-    await until(() => logged('partition failed', { bank: 'north', partition, code: 'LOG_LOCKED' })[0]);
+    await until(() => logged('activity failed', { bank: 'north', partition, code: 'LOG_LOCKED' })[0]);
     await kill(victim);
 
     const [north, south, east, west] = await epochs;
@@ -154,10 +155,18 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     expect(west.join('')).toContain(`has the root ${root}`);
     const manifest = folder.json('south/partitions/3/manifest.json');
     const verified = await verifyPartitions(manifest, folder.json('north/seals/000000.json'));
-    expect(verified).toMatchObject({ root, dryRun: false, totals: { unanimous: 760, settled: 40 } });
-    expect(south.incomplete).toEqual([]);
+    expect(verified).toMatchObject({ root, dryRun: false });
+    // A partition may be sealed without a slow bank. Only with west among its inputs do five of its keys differ.
+    expect(verified.seals.map(({ totals }) => totals.unanimous)).toEqual(
+      verified.seals.map(({ inputs }) => (inputs.includes('west') ? 95 : 100)),
+    );
+    const stateOf = (index: number) =>
+      folder.json(`north/partitions/${index}/results/000000/epoch.json`).state;
+    expect(north.incomplete).toEqual(
+      [...verified.seals.keys()].filter((index) => stateOf(index) !== 'complete'),
+    );
     const resumed = logged('in service', { bank: 'north', partition });
-    expect(resumed.map((line) => line.pid === pid)).toEqual([true, false]);
+    expect([resumed[0]!.pid === pid, resumed.at(-1)!.pid === pid]).toEqual([true, false]);
     for (const alarm of ['evidence', 'second copy', 'amnesia']) expect(logged(alarm)).toEqual([]);
     await Promise.all(northWorkers.map(kill));
   });
