@@ -99,8 +99,8 @@ the largest bank. Otherwise write "profile": "shared" in consortium.json. That
 file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
 and so on. A schema with "matching" needs no profile and no "records".
 
-With "partitions", a fourth round makes the manifests of all partitions, and each
-gets a node's folder. In --data, {partition} stands for its index.
+With "partitions", a fourth round makes the manifests of all partitions, and
+each gets a node's folder. In --data, {partition} stands for its index.
 
 Leave out --data if a program passes the records to openBank. If programs also
 bring their own transport, write "transport": "custom" and list "banks" by name.

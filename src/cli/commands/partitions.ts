@@ -6,7 +6,7 @@ import { runWorker } from '../../node/temporal/run-worker.js';
 import type { TemporalOptions } from '../../node/temporal/sdk.js';
 import { openLogger } from '../node-logger.js';
 import { wholeNumber } from '../options.js';
-import { type JsonFlag, printLines, warn, withJsonFailure } from '../output.js';
+import { type JsonFlag, printJson, printLines, warn, withJsonFailure } from '../output.js';
 
 const HELP = `
 \`concordat node init\` creates the folder if consortium.json has "partitions".
@@ -30,7 +30,8 @@ export function define(command: Command): void {
       .option('--tls', 'connect with TLS');
   connecting('worker')
     .description('Run partitions for Temporal until stopped, and log JSON lines.')
-    .action(work);
+    .option('--json', 'print the final state as JSON, and log to stderr')
+    .action((flags: TemporalOptions & JsonFlag) => withJsonFailure(flags, () => work(flags)));
   connecting('run')
     .description('Run an epoch of all partitions, and combine their seals.')
     .requiredOption('--epoch <n>', 'the epoch, the same at all banks', wholeNumber(0))
@@ -42,10 +43,11 @@ export function define(command: Command): void {
 
 const apiKey = (): string | undefined => process.env.TEMPORAL_API_KEY || undefined;
 
-async function work(flags: TemporalOptions): Promise<void> {
+async function work(flags: TemporalOptions & JsonFlag): Promise<void> {
   const { folder } = readPartitionedBank(flags.folder);
-  const logger = openLogger(readConfig(partitionConfig(folder, 0)).valid, 1);
+  const logger = openLogger(readConfig(partitionConfig(folder, 0)).valid, flags.json ? 2 : 1);
   await runWorker({ ...flags, apiKey: apiKey(), logger });
+  if (flags.json) printJson({ done: true });
 }
 
 async function run(flags: RunFlags): Promise<void> {
