@@ -7,7 +7,7 @@ import { OPRF_ELEMENT_LENGTH, type WireRecordFormat } from '../oprf/wire-record.
 import type { ChangeSet, DecidedRecord } from './base.js';
 import type { BaseWriter } from './base-writer.js';
 import type { BaseState } from './layout.js';
-import { AT, digestAt, isRow, MAX_LEAF_BYTES, writeUint32 } from './leaf.js';
+import { AT, copyAt, digestAt, isRow, MAX_LEAF_BYTES, writeUint32 } from './leaf.js';
 import { LEAF_STATE } from './opening.js';
 
 /** The digest of the changes is chained over runs of at least this many bytes. */
@@ -134,7 +134,7 @@ function writeRecords(format: WireRecordFormat, writer: BaseWriter, records: Ite
     const floor = compareBytes(keyDigest, previous.next) < 0 ? previous.number : writer.floor(keyDigest);
     const floorLeaf = writer.leaf(floor);
     const leaf = allocate(AT.body + bytes.length + elementLength);
-    leaf.set(digestAt(floorLeaf, AT.next), AT.next);
+    copyAt(floorLeaf, AT.next, leaf, AT.next);
     leaf.set(keyDigest, AT.key);
     leaf.set(bytes, AT.body);
     if (oprfElement) leaf.set(oprfElement, AT.body + bytes.length);

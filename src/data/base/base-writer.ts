@@ -16,7 +16,7 @@ import {
   tierHeight,
   tierPage,
 } from './layout.js';
-import { AT, bodyOf, digestAt, hashLeaves, isRow, plainDigestOf } from './leaf.js';
+import { AT, bodyOf, copyAt, digestAt, hashLeaves, isRow, plainDigestOf } from './leaf.js';
 import { LEAF_STATE } from './opening.js';
 import type { Version, Versions } from './versions.js';
 
@@ -217,7 +217,7 @@ export class BaseWriter {
       leaves,
     );
     for (const [i, slot] of slots.entries())
-      block.hashes.set(digestAt(hashes, HASH_LENGTH * i), HASH_LENGTH * slot);
+      copyAt(hashes, HASH_LENGTH * i, block.hashes, HASH_LENGTH * slot);
   }
 
   #setNode(tier: number, node: number, hash: Uint8Array): void {

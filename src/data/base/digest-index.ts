@@ -75,7 +75,7 @@ const entriesOf = (bucket: Uint8Array): bigint[] => {
 /** The read side of an index whose node i is the page `firstPage` + i. */
 export class DigestIndex {
   constructor(
-    protected readonly read: ReadPage,
+    private readonly readPage: ReadPage,
     protected readonly firstPage: number,
     public buckets: number,
   ) {}
@@ -104,16 +104,22 @@ export class DigestIndex {
     }
     return [];
   }
+
+  protected read(page: number): Uint8Array {
+    return this.readPage(page);
+  }
 }
 
 /** An index that is being changed. Changes are collected, and {@link flush} writes each bucket for them once. */
 export class DigestIndexWriter extends DigestIndex {
   readonly added: IndexEntries = new IndexEntries();
   readonly removed: IndexEntries = new IndexEntries();
+  /** The page that was read last. Keys are looked up in ascending order, so many in a row need the same one. */
+  #last: { readonly page: number; readonly bytes: Uint8Array } | null = null;
 
   constructor(
     read: ReadPage,
-    private readonly write: (page: number, bytes: Uint8Array) => void,
+    private readonly writePage: (page: number, bytes: Uint8Array) => void,
     firstPage: number,
     buckets: number,
   ) {
@@ -124,7 +130,7 @@ export class DigestIndexWriter extends DigestIndex {
   flush(buckets: number): void {
     if (this.buckets === 0) {
       for (let node = buckets; node < 2 * buckets; node++)
-        this.write(this.firstPage + node, new Uint8Array(0));
+        this.#write(this.firstPage + node, new Uint8Array(0));
       this.buckets = buckets;
     }
     while (this.buckets < buckets) this.#split(this.buckets++);
@@ -144,12 +150,22 @@ export class DigestIndexWriter extends DigestIndex {
     }
   }
 
+  protected override read(page: number): Uint8Array {
+    if (this.#last?.page !== page) this.#last = { page, bytes: super.read(page) };
+    return this.#last.bytes;
+  }
+
+  #write(page: number, bytes: Uint8Array): void {
+    this.#last = null;
+    this.writePage(page, bytes);
+  }
+
   #split(node: number): void {
     const bucket = this.read(this.firstPage + node);
     const middle = lowerBound(bucket, firstPrefix(2 * node + 1));
-    this.write(this.firstPage + 2 * node, bucket.subarray(0, middle));
-    this.write(this.firstPage + 2 * node + 1, bucket.subarray(middle));
-    this.write(this.firstPage + node, new Uint8Array(0));
+    this.#write(this.firstPage + 2 * node, bucket.subarray(0, middle));
+    this.#write(this.firstPage + 2 * node + 1, bucket.subarray(middle));
+    this.#write(this.firstPage + node, new Uint8Array(0));
   }
 
   #entries(node: number): bigint[] {
@@ -159,7 +175,7 @@ export class DigestIndexWriter extends DigestIndex {
   #put(node: number, entries: ArrayLike<bigint>): void {
     const view = new DataView(new ArrayBuffer(ENTRY * entries.length));
     for (let i = 0; i < entries.length; i++) view.setBigUint64(ENTRY * i, entries[i]!);
-    this.write(this.firstPage + node, new Uint8Array(view.buffer));
+    this.#write(this.firstPage + node, new Uint8Array(view.buffer));
   }
 }
 

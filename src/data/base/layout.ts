@@ -2,7 +2,7 @@
 
 import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 import type { BaseSummary } from './base.js';
-import { readUint32, writeUint32 } from './leaf.js';
+import { copyAt, readUint32, writeUint32 } from './leaf.js';
 
 /** A block is the page with the leaves of one subtree of this height. */
 export const BLOCK_HEIGHT = 4;
@@ -48,7 +48,7 @@ export function encodeBlock({ leaves, hashes }: Block): Uint8Array {
   let at = 0;
   for (const [slot, leaf] of leaves.entries()) {
     writeUint32(leaf.length, page, at);
-    for (let i = 0; i < HASH_LENGTH; i++) page[at + 4 + i] = hashes[HASH_LENGTH * slot + i]!;
+    copyAt(hashes, HASH_LENGTH * slot, page, at + 4);
     page.set(leaf, at + SLOT_HEADER);
     at += SLOT_HEADER + leaf.length;
   }
@@ -60,7 +60,7 @@ export function decodeBlock(page: Uint8Array): Block {
   const leaves: Uint8Array[] = [];
   const hashes = new Uint8Array(HASH_LENGTH * BLOCK_LEAVES);
   for (let at = 0; at < page.length; at += SLOT_HEADER + readUint32(page, at)) {
-    for (let i = 0; i < HASH_LENGTH; i++) hashes[HASH_LENGTH * leaves.length + i] = page[at + 4 + i]!;
+    copyAt(page, at + 4, hashes, HASH_LENGTH * leaves.length);
     leaves.push(page.subarray(at + SLOT_HEADER, at + SLOT_HEADER + readUint32(page, at)));
   }
   return { leaves, hashes };

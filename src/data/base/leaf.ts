@@ -33,9 +33,14 @@ export function writeUint32(number: number, bytes: Uint8Array, at: number): void
 /** Returns a view of the salt or digest at an offset. */
 export const digestAt = (bytes: Uint8Array, at: number): Uint8Array => bytes.subarray(at, at + HASH_LENGTH);
 
-/** Copies a salt or digest. A loop is faster than `set` on a view that would have to be allocated. */
-function copyAt(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
-  for (let i = 0; i < HASH_LENGTH; i++) target[to + i] = source[from + i]!;
+/** Copies a salt or digest. An unrolled loop is faster than `set` on a view that would have to be allocated. */
+export function copyAt(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
+  for (let i = 0; i < 32; i += 4) {
+    target[to + i] = source[from + i]!;
+    target[to + i + 1] = source[from + i + 1]!;
+    target[to + i + 2] = source[from + i + 2]!;
+    target[to + i + 3] = source[from + i + 3]!;
+  }
 }
 
 /** Returns whether a leaf holds a row, which may be suspended. */
@@ -111,7 +116,7 @@ export const hashLeaves = (
  * Returns whether an untrusted leaf can be hashed and stored. Its hash binds every byte but the OPRF element, so
  * the element is checked against the key digest, which is bound.
  */
-export function isWellFormed(format: WireRecordFormat, leaf: Uint8Array): boolean {
+function isWellFormed(format: WireRecordFormat, leaf: Uint8Array): boolean {
   if (leaf.length < AT.body || leaf.length > MAX_LEAF_BYTES) return false;
   if (!isRow(leaf)) return true;
   const plain = unlessRefused(() => plainDigestOf(format, leaf));
