@@ -49,6 +49,12 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/protocol/dispersal/own-data.test.ts', 'test/data/outcome/outcome-root.test.ts'],
   },
   {
+    name: 'The indexed Merkle tree of a base, with its salts',
+    files: ['src/data/base/opening.ts', 'src/data/base/leaf.ts', 'src/data/base/apply-changes.ts'],
+    testedAgainst: '`@transmute/rfc9162`, and a plain map',
+    tests: ['test/data/base/base-store.test.ts'],
+  },
+  {
     name: 'COSE Receipts',
     files: ['src/protocol/seal/receipts/cose.ts'],
     testedAgainst: '`@auth0/cose` and `@transmute/rfc9162`',

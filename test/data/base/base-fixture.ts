@@ -8,7 +8,7 @@ import { decodeRecord, encodeRecord, keyDigest } from '../../../src/data/records
 import { columnStatistics } from '../../../src/data/records/statistics.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
-export const schema = defineSchema({
+const schema = defineSchema({
   name: 'accounts',
   version: 1,
   absence: 'vote',
