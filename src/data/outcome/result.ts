@@ -95,11 +95,14 @@ export interface RowChange {
 }
 
 /** Returns the number of rows, including the partial ones. */
-export const countRows = ({ base, list }: Result): number =>
-  base.summary.rows - base.suspended.length + list.rows.length;
+export function countRows(result: Result): number {
+  const { base, list } = result;
+  return base.summary.rows - base.suspended.length + list.rows.length;
+}
 
 /** Yields all rows without keeping any: those of the base in the order of their numbers, then those of the list. */
-export function* resultRows({ base, list }: Result): Generator<OutcomeRow> {
+export function* resultRows(result: Result): Generator<OutcomeRow> {
+  const { base, list } = result;
   for (const row of base.rows()) if (!row.isSuspended) yield decodeRow(base, row);
   yield* list.rows;
 }
