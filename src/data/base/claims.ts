@@ -225,5 +225,7 @@ const plainKeyDigestOf = ({ format }: Base, row: BaseRow): Uint8Array =>
   format.oprf ? plainKeyDigest(format.schema, row.bytes) : row.keyDigest;
 
 /** Returns the plain digest of the key in a row of a dataset's storage, whether or not it has OPRF outputs. */
-export const plainKeyDigestAt = ({ schema, store, oprf }: Dataset, row: number): Uint8Array =>
-  oprf ? plainKeyDigest(schema, store.bytes(row)) : keyDigestAt(store, row);
+export function plainKeyDigestAt(dataset: Dataset, row: number): Uint8Array {
+  const { schema, store, oprf } = dataset;
+  return oprf ? plainKeyDigest(schema, store.bytes(row)) : keyDigestAt(store, row);
+}
