@@ -165,9 +165,10 @@ export class OprfElementCache {
 
   /**
    * Adds the entries that {@link OprfElementCache.toBytes} serialised.
+   * @param wanted the only digests to add, if not all
    * @throws {@link OprfElementError} without adding anything
    */
-  load(bytes: Uint8Array): void {
+  load(bytes: Uint8Array, wanted?: KeyIndex): void {
     const rows = (expectAnyBytes(bytes, 'OPRF elements').length - DIGEST) / (3 * DIGEST);
     if (!Number.isInteger(rows)) refuse({ code: 'OPRF_ELEMENTS_MALFORMED', length: bytes.length });
     if (!equalBytes(bytes.subarray(0, DIGEST), this.publicKey)) refuse({ code: 'OPRF_ELEMENTS_OTHER_KEY' });
@@ -175,7 +176,8 @@ export class OprfElementCache {
       bytes.subarray(DIGEST * (1 + column * rows)),
     );
     this.#table.reserve(rows);
-    for (let row = 0; row < rows; row++) this.#table.add(digests!, elements!, outputs!, row);
+    for (let row = 0; row < rows; row++)
+      if (!wanted || wanted.find(digests!, DIGEST * row) >= 0) this.#table.add(digests!, elements!, outputs!, row);
   }
 
   /**

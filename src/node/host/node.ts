@@ -8,6 +8,8 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { Base, BaseStore } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -22,8 +24,11 @@ import type { Effects, Output, SealedOutput } from '../../protocol/wire/effects.
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
+import type { StoredBases } from '../storage/base-store.js';
+import { asClaims } from '../storage/claims-segments.js';
 import { DurableEffects } from '../storage/durable-effects.js';
-import { BankStore } from '../storage/store.js';
+import { nodeFileSystem } from '../storage/file-system.js';
+import { BankStore, basesPath } from '../storage/store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import { type Clock, nodeClock, Timers } from './clock.js';
 import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
@@ -41,10 +46,10 @@ interface PendingEpoch {
   readonly overrideSets: readonly OverrideSet[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
-  readonly dataset: Dataset;
+  readonly claims: Claims;
   readonly run: number | undefined;
   readonly expectedEpoch: number | undefined;
-  /** The epoch that the bank started with this dataset; null until then. */
+  /** The epoch that the bank started with these claims; null until then. */
   epoch: number | null;
 }
 
@@ -54,6 +59,10 @@ interface PendingSignature {
   readonly resolve: (signed: ReconfigurationSignature) => void;
   readonly reject: (error: unknown) => void;
 }
+
+/** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
+const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
+  claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims };
 
 /**
  * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
@@ -75,12 +84,13 @@ export class Node {
   #working: Promise<void> | null = null;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
-  /** The call whose dataset is prepared, held until this bank may start it. */
+  /** The call whose claims are prepared, held until this bank may start it. */
   #ready: PendingEpoch | null = null;
 
   private constructor(
     private readonly options: NodeOptions,
     private readonly store: BankStore,
+    private readonly storedBases: StoredBases,
     private readonly core: Bank,
   ) {
     this.#inbox = new Inbox(options.manifest.size);
@@ -104,11 +114,13 @@ export class Node {
     expectOprfOptions(options);
     const store = await BankStore.open(options);
     let oprf: OprfHost | null = null;
+    let bases: StoredBases | null = null;
     try {
+      bases = await (options.fileSystem ?? nodeFileSystem).openBases(basesPath(options.directory), manifest);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
-      const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation });
-      const node = new Node(options, store, core);
+      const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });
+      const node = new Node(options, store, bases, core);
       if (manifest.oprf) {
         const send = (to: number, message: Uint8Array) =>
           options.transport.send(to, encodeFrame('oprf', message));
@@ -122,6 +134,7 @@ export class Node {
       node.#enqueue({ input: { type: 'catch-up' } });
       return node;
     } catch (error) {
+      bases?.close();
       await Promise.all([oprf?.close(error), store.close()]);
       throw error;
     }
@@ -138,6 +151,16 @@ export class Node {
   /** The epoch in progress, or else the next one to start. */
   get epoch(): number {
     return this.core.chain.epoch;
+  }
+
+  /** The base of the first unsealed epoch, or null while the bank fetches it. */
+  get base(): Base | null {
+    return this.core.base;
+  }
+
+  /** The bases that the bank holds. They are readable until the node is closed. */
+  get bases(): BaseStore {
+    return this.storedBases;
   }
 
   /** Whether this bank is following the protocol without signing, because it lost its log. */
@@ -182,7 +205,8 @@ export class Node {
   }
 
   /**
-   * Takes part in the next epoch with these records, and waits for its seal. After a restart in the middle of
+   * Takes part in the next epoch with a whole dataset, or with claims against {@link Node.base}, and waits for
+   * its seal. After a restart in the middle of
    * an epoch, pass the same records again, or those of a later `run`. Pass plain records: under the private profile, the node first
    * requests the missing OPRF evaluations, waiting for budget renewals if necessary.
    *
@@ -198,15 +222,16 @@ export class Node {
    * @throws {@link NodeError}; `WAL_CONFLICT` if this bank leads and the records differ from those before the
    * restart (a bank that does not lead is left out of the inputs instead); or the error that stopped the node
    */
-  async reconcile(dataset: Dataset, wait: WaitOptions = {}): Promise<SealedOutput> {
+  async reconcile(records: Dataset | Claims, wait: WaitOptions = {}): Promise<SealedOutput> {
     expectWait(wait);
     if (this.#failure) throw this.#failure;
     if (this.isBusyFor(wait))
       throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
     if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
     const { run, epoch: expectedEpoch, overrideSets } = wait;
+    const claims = asClaims(records, this.bases);
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#calls.push({ resolve, reject, dataset, run, expectedEpoch, overrideSets, epoch: null });
+      this.#calls.push({ resolve, reject, claims, run, expectedEpoch, overrideSets, epoch: null });
     });
     const call = this.#calls.at(-1)!;
     this.#replace((earlier) => earlier.epoch === null, call);
@@ -240,7 +265,7 @@ export class Node {
 
   async #prepare(call: PendingEpoch): Promise<void> {
     try {
-      if (this.#oprf) await this.#oprf.prepare(call.dataset);
+      if (this.#oprf) await this.#oprf.prepare(call.claims);
       if (this.#calls.at(-1) === call) this.#ready = call;
       this.#wake();
     } catch (error) {
@@ -296,6 +321,11 @@ export class Node {
     this.#enqueue({ input: { type: 'withdraw', epoch, run } });
   }
 
+  /** Deletes the bases that were stored before the one with this root, once no other bank is fetching one. */
+  pruneBases(before: Uint8Array): void {
+    this.#enqueue({ input: { type: 'prune-bases', before } });
+  }
+
   /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
   catchUp(): void {
     this.#enqueue({ input: { type: 'catch-up' } });
@@ -329,6 +359,7 @@ export class Node {
       if (clean && this.core.next.epoch > this.store.chain.epoch)
         await this.store.advance(this.core.next, []);
     } finally {
+      this.storedBases.close();
       await Promise.all([this.#oprf?.close(closed), this.store.close()]);
     }
   }
@@ -381,9 +412,9 @@ export class Node {
         const batch = this.#inbox.take();
         const steps = batch.flatMap((queued) => this.#step(queued));
         const call = this.#startable ? this.#ready : null;
-        const dataset = call && (this.#oprf ? await this.#oprf.withOutputs(call.dataset) : call.dataset);
-        if (dataset) await this.#storeRun(call, dataset);
-        if (dataset && call === this.#ready) steps.push(...this.#start(call, dataset));
+        const claims = call && (this.#oprf ? await this.#oprf.withOutputs(call.claims) : call.claims);
+        if (claims) await this.#storeRun(call, claims);
+        if (claims && call === this.#ready) steps.push(...this.#start(call, claims));
         if (this.#oprf) await this.#oprf.recordProgress();
         this.#perform(await DurableEffects.persist(this.store, this.core, steps));
         if (batch.some(({ input }) => 'request' in input)) this.#historyRequests.answered();
@@ -412,32 +443,33 @@ export class Node {
   }
 
   /** Stores the records of a call that names a run, unless the bank has already committed to stored ones. */
-  async #storeRun({ run, expectedEpoch }: PendingEpoch, dataset: Dataset): Promise<void> {
+  async #storeRun({ run, expectedEpoch }: PendingEpoch, claims: Claims): Promise<void> {
     const { next, committedRuns, neededRuns } = this.core;
     if (run === undefined || this.#isSealPending || (expectedEpoch ?? next.epoch) !== next.epoch) return;
     if (committedRuns.includes(run) && this.store.runs.has(next.epoch, run)) return;
-    await this.store.runs.store(next.epoch, run, dataset, neededRuns);
+    await this.store.runs.store(next.epoch, run, claims, neededRuns);
   }
 
   async #loadRun(epoch: number, run: number): Promise<void> {
-    const dataset = await this.store.runs.load(epoch, run);
-    if (!dataset)
+    const claims = await this.store.runs.load(epoch, run, this.bases);
+    if (!claims)
       emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
-    this.#enqueue({ input: { type: 'stored-records', epoch, run, dataset } });
+    this.#enqueue({ input: { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) } });
   }
 
   /**
    * Starts the epoch, or moves it to a later run. This fails only for the wrong epoch or a conflict with the log, before anything is
    * signed.
    */
-  #start(call: PendingEpoch, dataset: Dataset): Effects[] {
+  #start(call: PendingEpoch, claims: Claims): Effects[] {
     this.#ready = null;
     if (this.#isSealPending) return [];
     try {
       const { expectedEpoch, run, overrideSets } = call;
       expectEpoch(expectedEpoch, this.core.next.epoch);
-      const steps = [this.core.step({ type: 'start', dataset, run, overrideSets })];
-      call.epoch = this.core.chain.epoch;
+      const { epoch } = this.core.next;
+      const steps = [this.core.step({ type: 'start', ...inputOf(claims), run, overrideSets })];
+      call.epoch = epoch;
       this.#replace(() => true, call);
       return steps;
     } catch (error) {

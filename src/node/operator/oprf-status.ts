@@ -2,7 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -36,7 +36,7 @@ interface Dependencies {
 
 /** The bank's records as they were read from its export, the source that `node.json` names. */
 interface ExportSnapshot {
-  readonly dataset: Dataset;
+  readonly claims: Claims;
   isCurrent(): boolean;
 }
 
@@ -74,7 +74,7 @@ export class OprfStatusTracker {
   /** The servers that are proven to have answered falsely, by bank index. */
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
   readonly #unwritten = new Map<number, Uint8Array>();
-  #request: { readonly dataset: WeakRef<Dataset>; isOver: boolean } | null = null;
+  #request: { readonly claims: WeakRef<Claims>; isOver: boolean } | null = null;
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
   /** The evaluations that each bank had been granted before this epoch. */
   #grantedBefore: readonly number[] | undefined;
@@ -120,17 +120,17 @@ export class OprfStatusTracker {
   }
 
   /**
-   * Returns whether every record of the dataset has its OPRF outputs. The first call for a dataset starts
+   * Returns whether every claimed record has its OPRF outputs. The first call for these claims starts
    * requesting them.
    */
-  ensureOutputs(host: NodeOprf, dataset: Dataset): boolean {
-    if (this.#request?.dataset.deref() === dataset) return this.#request.isOver;
+  ensureOutputs(host: NodeOprf, claims: Claims): boolean {
+    if (this.#request?.claims.deref() === claims) return this.#request.isOver;
     const { log, wake, fail } = this.dependencies;
-    const request = { dataset: new WeakRef(dataset), isOver: false };
+    const request = { claims: new WeakRef(claims), isOver: false };
     const start = performance.now();
     this.#request = request;
     this.wait = null;
-    host.evaluate(dataset).then(
+    host.evaluate(claims).then(
       (report) => {
         if (this.#request !== request) return;
         request.isOver = true;
@@ -170,7 +170,7 @@ export class OprfStatusTracker {
     this.#readAt = nextAttemptAt(start, REREAD_MS);
     if (!found) return;
     this.#prefetched = { epoch, isCurrent: found.isCurrent };
-    this.ensureOutputs(host, found.dataset);
+    this.ensureOutputs(host, found.claims);
   }
 
   /** Reads the usage counters, and retries writing any unwritten evidence. */

@@ -1,3 +1,4 @@
+import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
 import type { OprfEffect } from '../../protocol/oprf/effects.js';
@@ -60,8 +61,11 @@ export class OprfClientHost {
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
 
-  /** Obtains the evaluations that a dataset lacks, superseding the current task. */
-  async evaluate(dataset: Dataset): Promise<OprfEvaluationResult> {
+  /** Obtains the evaluations that a bank's claims lack, superseding the current task. */
+  async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
+    const dataset = claims.records;
+    // Calls are serialized, so the task begins after this. A failure stops the node, which rejects the task.
+    void this.withFile((file) => file.recall(claims)).catch(() => {});
     const { end, obtained } = await this.#begin(dataset, (task) => {
       const { digests, total } = this.file.cache.missing(dataset);
       task.total = total;

@@ -1,10 +1,14 @@
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
+import type { Claims } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { KeyIndex } from '../../data/records/key-order.js';
+import { DIGEST } from '../../data/records/record-store.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import { LogFile } from '../storage/log-file.js';
+import { fileOperation } from '../storage/log-error.js';
+import { LogFile, type LogIdentity } from '../storage/log-file.js';
 import type { OprfHostContext } from './context.js';
 import { openOptionalFile } from './optional-file.js';
 
@@ -12,7 +16,7 @@ const codec = union<{
   elements: { readonly rows: Uint8Array };
   /** A batch of inputs that is about to be sent, and so may be charged to the budget. */
   begun: { readonly inputs: Uint8Array };
-  /** The number of records in the largest dataset that went into an epoch. */
+  /** The number of records in the largest table that went into an epoch. */
   largest: { readonly records: number };
 }>({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
@@ -32,6 +36,11 @@ const MAX_BEGUN = 8;
  * A margin, in elements, on the size limits of the cache and the file, so that small ones are not rewritten.
  */
 const SLACK = 1024;
+/**
+ * The number of elements that the cache keeps beyond those of the claims, in an epoch with a base. A row that other
+ * banks change becomes a claim to its old version, whose element a recent epoch may have obtained.
+ */
+const SPARE = 1 << 14;
 /** The average number of bytes per element above which the file is compacted. */
 const ROW_BYTES = 256;
 
@@ -43,23 +52,34 @@ const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1
 /**
  * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
  * is `witnesses`. Calls must not overlap.
+ *
+ * An epoch needs only the elements of the bank's claims, so the others leave the memory, and the file that has them
+ * becomes the archive `witnesses-N`. Archives are read only for an epoch against the empty base. Without them, a new
+ * manifest under the same key would cost the budget of a whole table.
  */
 export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
+  #archives = 0;
+  readonly #path: string;
+  readonly #identity: LogIdentity;
 
   constructor(private readonly context: Pick<OprfHostContext, 'fs' | 'options' | 'party' | 'name' | 'emit'>) {
     this.cache = new OprfElementCache(oprfTermsOf(context.party.manifest).commitments[0]!);
+    this.#path = join(context.options.directory, 'witnesses');
+    this.#identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: context.name };
   }
 
   /** Loads the file. If it is damaged, the elements before the damage are kept. */
   async open(): Promise<void> {
-    const { fs, options, name, emit } = this.context;
-    const path = join(options.directory, 'witnesses');
-    const identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: name } as const;
+    const { fs, emit } = this.context;
+    const path = this.#path;
+    const identity = this.#identity;
+    while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives)))) this.#archives++;
     const found = await openOptionalFile(fs, path, identity, (record) => this.#apply(decode(codec, record)));
+    if (found === 'other-key') await this.#removeArchives();
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
     if (found === 'damaged' || found === 'other-key')
@@ -74,6 +94,19 @@ export class OprfElementFile {
     for (const { digest, oprfElement, output } of all) this.cache.add(digest, oprfElement, output);
     if (this.cache.size > size) await this.#append({ type: 'elements', rows: this.cache.toBytes(size) });
     return this.cache.size - size;
+  }
+
+  /** Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones. */
+  async recall({ base, records }: Claims): Promise<void> {
+    if (base.summary.rows === 0) return this.#readArchives(records);
+    const known = [];
+    for (const row of records.rows) {
+      const { first, keyDigests } = records.store.digestsAround(row);
+      const digest = keyDigests.slice(DIGEST * (row - first), DIGEST * (row - first + 1));
+      const held = this.cache.get(digest) ? null : base.find(digest);
+      if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
+    }
+    await this.add(known);
   }
 
   record(entry: Entry): Promise<void> {
@@ -107,26 +140,70 @@ export class OprfElementFile {
   }
 
   /**
-   * Returns the dataset with its OPRF outputs, and prunes the cache if it has grown too large.
+   * Returns the claims with their OPRF outputs, and prunes the cache if it has grown too large.
    * @throws `OPRF_ELEMENTS_MISSING`
    */
-  async withOutputs(dataset: Dataset): Promise<Dataset> {
+  async withOutputs(claims: Claims): Promise<Claims> {
     const { cache } = this;
-    const evaluated = cache.withOprfOutputs(dataset);
-    if (dataset.size > this.largest) await this.record({ type: 'largest', records: dataset.size });
+    const { base, records } = claims;
+    const evaluated = { ...claims, records: cache.withOprfOutputs(records) };
+    const tableSize = Math.max(records.size, base.summary.rows);
+    if (tableSize > this.largest) await this.record({ type: 'largest', records: tableSize });
+    if (base.summary.rows > 0) {
+      if (cache.size <= 4 * records.size + 2 * SPARE) return evaluated;
+      const archive = this.#archive(this.#archives++);
+      await fileOperation(archive, 'link', () => this.context.fs.link(this.#path, archive));
+      await this.#prune(records, SPARE);
+      return evaluated;
+    }
     // Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the
     // real dataset.
-    const isUsual = evaluated.size >= 0.9 * this.largest;
-    if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {
-      cache.prune(dataset, Math.ceil(this.largest / 2));
-      this.#begun = [];
-      await this.#file!.replace(this.#records());
-    }
+    const isUsual = records.size >= 0.9 * this.largest;
+    if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK)
+      await this.#prune(records, Math.ceil(this.largest / 2));
+    if (isUsual) await this.#removeArchives();
     return evaluated;
   }
 
   async close(): Promise<void> {
     await this.#file?.close();
+  }
+
+  #archive(number: number): string {
+    return `${this.#path}-${number}`;
+  }
+
+  /** Adds the archived elements that a dataset lacks. A damaged archive yields those before the damage. */
+  async #readArchives(dataset: Dataset): Promise<void> {
+    if (this.#archives === 0) return;
+    const { cache } = this;
+    const { size } = cache;
+    const { digests, total } = cache.missing(dataset);
+    const wanted = new KeyIndex({ keyDigests: digests });
+    for (let row = 0; row < total; row++) wanted.add(row);
+    const onRecord = (record: Uint8Array): void => {
+      const entry = decode(codec, record);
+      if (entry.type === 'elements') cache.load(entry.rows, wanted);
+    };
+    for (let number = this.#archives - 1; number >= 0 && cache.size < size + total; number--) {
+      const found = await openOptionalFile(this.context.fs, this.#archive(number), this.#identity, onRecord);
+      if (found instanceof LogFile) await found.close();
+    }
+    if (cache.size > size) await this.#file!.replace(this.#records());
+  }
+
+  /** Removes the last archive first, so that a crash leaves no gap in their numbers. */
+  async #removeArchives(): Promise<void> {
+    while (this.#archives > 0) {
+      const archive = this.#archive(--this.#archives);
+      await fileOperation(archive, 'remove', () => this.context.fs.remove(archive));
+    }
+  }
+
+  async #prune(dataset: Dataset, spare: number): Promise<void> {
+    this.cache.prune(dataset, spare);
+    this.#begun = [];
+    await this.#file!.replace(this.#records());
   }
 
   #apply(entry: Entry): void {

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { equalBytes, expectBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import type { Dataset } from '../../data/records/dataset.js';
 import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { RoundRobinQueue } from '../../protocol/wire/round-robin-queue.js';
@@ -169,18 +169,18 @@ export class OprfHost implements NodeOprf {
     return this.#server.recordProgress(this.bank);
   }
 
-  async evaluate(dataset: Dataset): Promise<OprfEvaluationResult> {
+  async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
     if (this.#preparation)
       throw oprfHostError('OPRF_UNAVAILABLE', 'the evaluations for an epoch are in progress');
-    return this.#client.evaluate(this.#expectPlainDataset(dataset));
+    return this.#client.evaluate(this.#expectPlain(claims));
   }
 
   /** Obtains the outputs for an epoch that is about to start, however many budget periods that takes. */
-  async prepare(dataset: Dataset): Promise<void> {
-    this.#expectPlainDataset(dataset);
+  async prepare(claims: Claims): Promise<void> {
+    this.#expectPlain(claims);
     const preparation = {};
     this.#preparation = preparation;
-    await this.#client.evaluate(dataset).finally(() => {
+    await this.#client.evaluate(claims).finally(() => {
       if (this.#preparation === preparation) this.#preparation = null;
     });
   }
@@ -193,9 +193,9 @@ export class OprfHost implements NodeOprf {
     this.#preparation = null;
   }
 
-  /** Returns the dataset with its OPRF outputs, for the next epoch. `prepare` must have finished. */
-  withOutputs(dataset: Dataset): Promise<Dataset> {
-    return this.#client.withFile((file) => file.withOutputs(dataset));
+  /** Returns the claims with their OPRF outputs, for the next epoch. `prepare` must have finished. */
+  withOutputs(claims: Claims): Promise<Claims> {
+    return this.#client.withFile((file) => file.withOutputs(claims));
   }
 
   /** Stores the OPRF elements that came with other banks' records. */
@@ -228,14 +228,15 @@ export class OprfHost implements NodeOprf {
     await this.#client.file.close().finally(() => this.#lock?.release());
   }
 
-  /** Validates a dataset before any budget is spent on it. */
-  #expectPlainDataset(dataset: Dataset): Dataset {
+  /** Validates claims before any budget is spent on them. */
+  #expectPlain(claims: Claims): Claims {
+    const dataset = claims.records;
     if (dataset.oprf || !equalBytes(dataset.schema.digest, this.node.manifest.schema.digest))
       throw oprfHostError(
         'OPRF_MISCONFIGURED',
         "a node takes plain records in its manifest's schema, and adds the OPRF outputs itself",
       );
-    return dataset;
+    return claims;
   }
 
   /**

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { OprfUsage } from '../../protocol/oprf/server.js';
 
 /** The OPRF settings that a node needs under the `private` profile. */
@@ -102,11 +102,11 @@ export interface OprfStatus {
  */
 export interface NodeOprf {
   /**
-   * Obtains the OPRF outputs that these plain records lack, ahead of their epoch. Otherwise `reconcile`
+   * Obtains the OPRF outputs that these plain claims lack, ahead of their epoch. Otherwise `reconcile`
    * obtains them, and starts that much later than the other banks. It waits until all have arrived: through
    * budget renewals, and while more than f servers are silent.
    */
-  evaluate(dataset: Dataset): Promise<OprfEvaluationResult>;
+  evaluate(claims: Claims): Promise<OprfEvaluationResult>;
   /**
    * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest. A
    * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation. It waits

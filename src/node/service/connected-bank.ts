@@ -3,7 +3,6 @@
  * service adds.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
@@ -42,6 +41,7 @@ import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import { configurationsUpTo, openForwarding } from './reconfiguration.js';
+import { RecordsFile } from './records-file.js';
 import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
@@ -198,7 +198,7 @@ export async function openConnectedBank(
         : undefined;
     const node =
       'endorse' in identity
-        ? await RemoteSignerNode.open({ ...common, signer: identity, onOprf })
+        ? await RemoteSignerNode.open({ ...common, signer: identity, onOprf, directory: store.directory })
         : await Node.open({
             ...common,
             ...store,
@@ -280,8 +280,14 @@ export async function openConnectedBank(
       rejection: () => describeRejection(links, manifest.faults),
       announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
       status: async () => (node instanceof Node ? node : node.status()),
-      reconcile: (dataset, options) =>
-        node.reconcile(dataset, { ...options, overrideSets: overrides.offers() }),
+      bases: node.bases,
+      baseOf: async (epoch) => {
+        if (!(node instanceof Node)) return node.baseOf(epoch);
+        return node.next.epoch === epoch ? node.base : null;
+      },
+      pruneBases: (before) => node.pruneBases(before),
+      reconcile: (records, options) =>
+        node.reconcile(records, { ...options, overrideSets: overrides.offers() }),
       signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
       withdraw: async (epoch, run) => node.withdraw(epoch, run),
       catchUp: async () => node.catchUp(),
@@ -324,10 +330,9 @@ async function oprfOptionsOf(
  * @throws `INPUT_UNREADABLE`
  */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
-  const records = join(directory, 'records');
   return (
     readProgress(directory).published > chain.epoch ||
-    (existsSync(records) && equalBytes(readFileSync(records).subarray(0, 32), manifest.consortiumId))
+    new RecordsFile(directory, manifest).exists
   );
 }
 

@@ -1,9 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { decode, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import type { Base } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
@@ -16,15 +17,14 @@ import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
-import { datasetCodec } from '../host/signer-requests.js';
 import { lingerMs } from '../host/wait.js';
 import { describeWait, OprfStatusTracker } from '../operator/oprf-status.js';
 import { bankError } from './bank-error.js';
 import { errorFields } from './logger.js';
 import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from './reconfiguration.js';
 import { RecordReader } from './record-reader.js';
+import { type EpochRun, RecordsFile, throwDamagedState } from './records-file.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
@@ -37,14 +37,14 @@ const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_E
 /** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
 export const MIN_READ_INTERVAL_MS = 200;
 
-/** The records of one run. */
-interface RunRecords {
-  readonly epoch: number;
-  readonly run: number;
-  readonly dataset: Dataset;
+/** The claims of one run. */
+interface RunRecords extends EpochRun {
+  readonly claims: Claims;
   /** The details of the read. They are unknown after a restart. */
   readonly info?: EpochInfo;
 }
+
+type BeginOutput = Extract<BarrierOutput, { type: 'begin' }>;
 
 /** A successor manifest that the operator has placed, and under which this node could run. */
 interface Proposal {
@@ -71,8 +71,13 @@ export class Session {
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
   /** The records that were last read. */
   #read: (RunRecords & { readonly isCurrent: () => boolean }) | null = null;
-  /** The records in the file `records`. */
-  #stored: RunRecords | null;
+  readonly #recordsFile: RecordsFile;
+  /** The claims in that file, or null if an earlier process wrote it. */
+  #stored: RunRecords | null = null;
+  /** The base of the current epoch, or null until the bank has it. */
+  #base: Base | null = null;
+  /** The run that the bank is to begin as soon as it has its base. */
+  #toBegin: BeginOutput | null = null;
   /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
   #begun: { run: number; info: EpochInfo; wasLate: boolean; at: number } | null = null;
   /** The code of the error with which the last read failed. */
@@ -92,7 +97,8 @@ export class Session {
     const { config, schedule, results } = dependencies;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
-    this.#stored = this.#load('records', (contents) => decode(this.#recordsCodec, contents));
+    this.#recordsFile = new RecordsFile(config.directory, manifest);
+    const stored = this.#recordsFile.readRun() ?? undefined;
     const create = (saved?: Uint8Array) =>
       new StartBarrier({
         thresholds: manifest,
@@ -114,9 +120,9 @@ export class Session {
           return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
         },
         saved,
-        stored: this.#stored ? { epoch: this.#stored.epoch, run: this.#stored.run } : undefined,
+        stored,
       });
-    this.barrier = this.#load('barrier', create) ?? create();
+    this.barrier = this.#loadBarrier(create) ?? create();
   }
 
   /** The first epoch not known to be sealed. */
@@ -144,6 +150,7 @@ export class Session {
   get notReadyReason(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
+    if (!this.#base && !this.barrier.isCatchingUp) return 'it is fetching the sealed table from the other banks';
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
@@ -177,7 +184,10 @@ export class Session {
     monitor.output(event);
     if (event.type === 'sealed') this.#onSealed(event);
     else if (event.type === 'agreed') this.step({ type: 'agreed', epoch: event.epoch });
-    else if (event.type === 'skipped') {
+    else if (event.type === 'base-fetched') {
+      log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
+      this.dependencies.wake();
+    } else if (event.type === 'skipped') {
       const { since } = event;
       const next = event.chain.epoch;
       log.write('warn', 'epochs skipped', { since, next });
@@ -213,7 +223,7 @@ export class Session {
       const page = (await connected.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
-        results.add({ manifest, bank: config.bank, sealed }, null);
+        results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch }, null);
         run = runOf(sealed.seal.header);
       }
       epoch += Math.max(1, page.length);
@@ -233,23 +243,35 @@ export class Session {
       ({ abstains: this.#abstains, evidence: this.evidence } = await connected.status());
     }
     if (connected.oprf) await this.oprf!.poll(connected.oprf);
-    const facts = this.#facts(connected, mayEnter && epoch === this.epoch);
+    if (!this.#base) await this.#takeBase(connected);
+    const facts = this.#facts(connected, mayEnter && epoch === this.epoch && this.#base !== null);
     const { persist, send, output } = barrier.step(facts, now());
     if (output.some(({ type }) => type === 'store')) {
-      this.#save('records', encode(this.#recordsCodec, this.#read!));
+      this.#recordsFile.write(this.#read!, this.#read!.claims);
       this.#stored = this.#read;
     }
-    for (const entry of persist) this.#save('barrier', entry);
+    for (const entry of persist) this.#saveBarrier(entry);
     for (const { to, bytes } of send) connected.announce(to, bytes);
     this.#reportProgress();
     this.#abandonSupersededRead();
     for (const each of output)
       if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
+    if (this.#toBegin && this.#base) this.#begin(this.#toBegin, connected);
+    const base = this.#base;
     const isIdle = facts.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
-    if (connected.oprf && isIdle)
+    if (connected.oprf && isIdle && base)
       this.oprf!.prefetch(connected.oprf, epoch, () =>
-        this.reader.readAhead(epoch, barrier.status.wish),
+        this.reader.readAhead(epoch, barrier.status.wish, base),
       ).catch(this.dependencies.fail);
+  }
+
+  /** Looks for the base of the current epoch. The reader gets it at once, so that the next read need not wait. */
+  async #takeBase(connected: ConnectedBank): Promise<void> {
+    const { epoch } = this;
+    const base = await connected.baseOf(epoch);
+    if (!base || epoch !== this.epoch) return;
+    this.#base = base;
+    this.reader.rebase(base);
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
@@ -257,7 +279,7 @@ export class Session {
     const linked = connected.linked();
     const records = barrier.hasRecords ? this.#read : null;
     let evaluation: BarrierTick['evaluation'] = 'ready';
-    if (records && connected.oprf && !oprf!.ensureOutputs(connected.oprf, records.dataset))
+    if (records && connected.oprf && !oprf!.ensureOutputs(connected.oprf, records.claims))
       evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
     const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
     return {
@@ -275,10 +297,13 @@ export class Session {
     switch (output.type) {
       case 'read':
         // The read may take long, and the bank must serve the others meanwhile.
-        this.#readFor(output).catch(this.dependencies.fail);
+        if (this.#base) this.#readFor(output, this.#base).catch(this.dependencies.fail);
+        else this.step({ type: 'read-abandoned' });
         return;
       case 'begin':
-        return this.#begin(output, connected);
+        this.#toBegin = output;
+        if (this.#base) this.#begin(output, connected);
+        return;
       case 'withdraw':
         this.dependencies.log.alert('warn', 'records withdrawn', {
           epoch: output.epoch,
@@ -325,16 +350,16 @@ export class Session {
     });
   }
 
-  async #readFor({ epoch, run }: { readonly epoch: number; readonly run: number }): Promise<void> {
+  async #readFor({ epoch, run }: EpochRun, base: Base): Promise<void> {
     const { log, report, records } = this.dependencies;
     this.#reading = { run, since: performance.now() };
     try {
-      const read = await this.reader.read(epoch, run);
+      const read = await this.reader.read(epoch, run, base);
       if (!read || epoch !== this.epoch) return;
       const { isCurrent, expiresAt, notices, skipped } = read;
-      const before = this.#read?.dataset;
-      const dataset = this.#keepsOprfOutputs(before, read.dataset) ? before! : read.dataset;
-      this.#read = { epoch, run, dataset, isCurrent, info: { records: dataset.size, notices, skipped } };
+      const before = this.#read?.claims;
+      const claims = before && this.oprf && areEqualClaims(before, read.claims) ? before : read.claims;
+      this.#read = { epoch, run, claims, isCurrent, info: { ...countsOf(claims), notices, skipped } };
       this.#reading = null;
       this.#unreadable = null;
       if (skipped > 0) log.alert('warn', 'rows left out', { epoch, rows: skipped });
@@ -371,22 +396,15 @@ export class Session {
     this.dependencies.report(bankError({ code: 'RECORDS_LATE', epoch }, reason));
   }
 
-  /**
-   * Returns whether, under the private profile, a reread dataset equals the previous one. The caller then
-   * keeps the previous one, so that its OPRF evaluation need not start over.
-   */
-  #keepsOprfOutputs(before: Dataset | undefined, now: Dataset): boolean {
-    if (!this.oprf || before?.size !== now.size) return false;
-    return now.rows.every((row, i) => equalBytes(now.store.bytes(row), before.store.bytes(before.rows[i]!)));
-  }
-
-  #begin({ epoch, run, isLate }: Extract<BarrierOutput, { type: 'begin' }>, connected: ConnectedBank): void {
+  #begin({ epoch, run, isLate }: BeginOutput, connected: ConnectedBank): void {
     const { log, fail } = this.dependencies;
-    const { dataset, info = { records: dataset.size } } = this.#stored!;
+    this.#toBegin = null;
+    this.#stored ??= { epoch, run, claims: this.#recordsFile.readClaims(connected.bases) };
+    const { claims, info = countsOf(claims) } = this.#stored;
     this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? performance.now() };
-    log.write('info', 'epoch begun', { epoch, records: dataset.size, ...runFields(run) });
+    log.write('info', 'epoch begun', { epoch, records: info.records, claims: info.claims, ...runFields(run) });
     // The seal arrives as an output, even if a remote signer began the epoch for an earlier process.
-    connected.reconcile(dataset, { epoch, run }).catch((error) => {
+    connected.reconcile(claims, { epoch, run }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
       else if (!OVERTAKEN.includes(errorFields(error).code)) fail(error);
@@ -446,7 +464,8 @@ export class Session {
       ...this.oprf?.takeEpochInfo(),
     };
     const state = resultState(sealed);
-    results.add({ manifest: this.consortium.manifest, bank: config.bank, sealed }, ownInfo);
+    const { manifest, chain } = this.consortium;
+    results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch }, ownInfo);
     log.write('info', 'epoch sealed', {
       epoch,
       ...runFields(run),
@@ -464,6 +483,8 @@ export class Session {
     if (next > this.epoch) {
       this.oprf?.onEpochSealed();
       if (this.#stored && this.#stored.epoch < next) this.#stored = null;
+      this.#base = null;
+      this.#toBegin = null;
       this.#read = null;
       this.#begun = null;
       this.#unreadable = null;
@@ -478,35 +499,38 @@ export class Session {
     return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
   }
 
-  /** Durably replaces a file in the state folder. It starts with the id of the manifest. */
-  #save(name: 'records' | 'barrier', contents: Uint8Array): void {
-    const file = join(this.dependencies.config.directory, name);
+  /** Durably replaces the file `barrier` in the state folder. It starts with the id of the manifest. */
+  #saveBarrier(contents: Uint8Array): void {
+    const file = join(this.dependencies.config.directory, 'barrier');
     replaceFile(file, joinBytes([this.consortium.manifest.consortiumId, contents]));
   }
 
-  /** Decodes a file that `#save` wrote. Returns null if it is missing, or was written under another manifest. */
-  #load<T>(name: 'records' | 'barrier', read: (contents: Uint8Array) => T): T | null {
-    const file = join(this.dependencies.config.directory, name);
+  /** Decodes that file. Returns null if it is missing, or was written under another manifest. */
+  #loadBarrier<T>(read: (contents: Uint8Array) => T): T | null {
+    const file = join(this.dependencies.config.directory, 'barrier');
     if (!existsSync(file)) return null;
     const { consortiumId } = this.consortium.manifest;
     const bytes = readFileSync(file);
     const id = bytes.subarray(0, consortiumId.length);
     const isWhole = id.length === consortiumId.length;
     if (isWhole && !equalBytes(id, consortiumId)) return null;
-    return (
-      (isWhole && unlessRefused(() => read(bytes.subarray(id.length)))) ||
-      inputError(
-        file,
-        'it is truncated or damaged; remove it. At worst this bank is left out of the current run',
-      )
-    );
+    return (isWhole && unlessRefused(() => read(bytes.subarray(id.length)))) || throwDamagedState(file);
   }
+}
 
-  get #recordsCodec() {
-    return struct<Omit<RunRecords, 'info'>>({
-      epoch: u53,
-      run: u53,
-      dataset: datasetCodec(this.consortium.manifest.schema),
-    });
-  }
+/** Returns whether two claims against one base are equal. The OPRF evaluation of the first then need not start over. */
+function areEqualClaims(a: Claims, b: Claims): boolean {
+  if (a.records.size !== b.records.size || a.removed.length !== b.removed.length) return false;
+  const bytesAt = ({ records }: Claims, i: number) => records.store.bytes(records.rows[i]!);
+  return (
+    a.removed.every((number, i) => number === b.removed[i]) &&
+    a.records.rows.every((_, i) => equalBytes(bytesAt(a, i), bytesAt(b, i)))
+  );
+}
+
+/** Counts the records of a bank's whole table, and its claims. */
+function countsOf({ base, records, removed }: Claims): EpochInfo {
+  const isNew = (row: number): boolean => !base.find(plainKeyDigestAt(records, row));
+  const added = base.summary.rows === 0 ? records.size : records.rows.filter(isNew).length;
+  return { records: base.summary.rows + added - removed.length, claims: records.size + removed.length };
 }

@@ -1,3 +1,4 @@
+import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
@@ -49,6 +50,12 @@ export interface ConnectedBank
     RemoteSignerNode,
     'status' | 'reconcile' | 'withdraw' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
   > {
+  /** The bases that this process holds. */
+  readonly bases: BaseStore;
+  /** Returns the base of an epoch, or null if it is not the first unsealed one or the base is being fetched. */
+  baseOf(epoch: number): Promise<Base | null>;
+  /** Deletes the bases that were stored before the one with this root. */
+  pruneBases(before: Uint8Array): void;
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
   /** The replicated log and the decisions, if `node.json` turns them on. */

@@ -1,16 +1,10 @@
 import { join } from 'node:path';
-import { bytes, decode, encode, list, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { decode, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { OprfElementCache } from '../../data/oprf/element-cache.js';
-import {
-  encodeWireRecord,
-  MAX_WIRE_RECORD_BYTES,
-  OPRF_ELEMENT_LENGTH,
-  withoutOprfElements,
-} from '../../data/oprf/wire-record.js';
-import { Dataset, entryOf } from '../../data/records/dataset.js';
-import { decodeRecord } from '../../data/records/record.js';
+import type { BaseStore } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { ClaimsDecoder, encodeClaims } from './claims-segments.js';
 import type { FileSystem } from './file-system.js';
 import { fileOperation } from './log-error.js';
 import { LogFile, type LogIdentity } from './log-file.js';
@@ -19,16 +13,12 @@ import { LogFile, type LogIdentity } from './log-file.js';
 interface RunHeader {
   readonly epoch: number;
   readonly run: number;
-  readonly records: number;
 }
 
-const headerCodec = struct<RunHeader>({ epoch: u53, run: u53, records: u53 });
-/** A dataset is written in segments of about this many bytes, so that it is never encoded as a whole. */
-const SEGMENT_BYTES = 1 << 20;
-const segmentCodec = list(bytes(MAX_WIRE_RECORD_BYTES, 'record'), SEGMENT_BYTES, 'records');
+const headerCodec = struct<RunHeader>({ epoch: u53, run: u53 });
 
 /**
- * Stores the records of the runs of one epoch, in the files `run-0`, `run-1` and so on. A bank that has moved
+ * Stores the claims of the runs of one epoch, in the files `run-0`, `run-1` and so on. A bank that has moved
  * to a later run needs them if a draft of an earlier run is decided after all. A file is reused when its run
  * is no longer needed, and all are removed after the seal. Under the private profile the records are stored
  * with their OPRF elements, so that reading them costs no budget.
@@ -70,44 +60,32 @@ export class RunFiles {
    * @param needed the other runs of the epoch whose records must stay
    * @throws `LogError`
    */
-  async store(epoch: number, run: number, dataset: Dataset, needed: readonly number[]): Promise<void> {
+  async store(epoch: number, run: number, claims: Claims, needed: readonly number[]): Promise<void> {
     const isFree = (header: RunHeader | null) => header?.epoch !== epoch || !needed.includes(header.run);
     const candidates = [this.#numberOf(epoch, run), this.#headers.findIndex(isFree), this.#headers.length];
     const number = candidates.find((each) => each >= 0)!;
-    const header = { epoch, run, records: dataset.size };
+    const header = { epoch, run };
     const file = await LogFile.overwrite(
       this.fs,
       this.#path(number),
       this.#identity,
-      encodeRun(header, dataset),
+      encodeRun(header, claims),
     );
     this.#headers[number] = header;
     await file.close();
   }
 
   /**
-   * Returns the records of a run, or null if they are missing or damaged.
+   * Returns the claims of a run, or null if they are missing or damaged, or if the store lacks their base.
    * @throws `LogError`
    */
-  async load(epoch: number, run: number): Promise<Dataset | null> {
+  async load(epoch: number, run: number, bases: BaseStore): Promise<Claims | null> {
     const number = this.#numberOf(epoch, run);
     if (number < 0) return null;
-    const { manifest } = this;
-    const { add, end } = Dataset.builder(manifest.schema);
-    const elements = manifest.oprf && new OprfElementCache(manifest.oprf.commitments[0]!);
-    const header = await this.#read(number, (segment) => {
-      for (const record of decode(segmentCodec, segment)) {
-        const plain = withoutOprfElements(manifest, record);
-        add(decodeRecord(manifest.schema, plain));
-        if (!elements) continue;
-        const { keyDigest, digest } = entryOf(manifest.schema, plain);
-        elements.add(keyDigest, record.subarray(plain.length, -OPRF_ELEMENT_LENGTH));
-        elements.add(digest, record.subarray(-OPRF_ELEMENT_LENGTH));
-      }
-    });
-    const dataset = end();
-    if (header?.records !== dataset.size) return null;
-    return elements ? elements.withOprfOutputs(dataset) : dataset;
+    const { schema, oprf } = this.manifest;
+    const decoder = new ClaimsDecoder(schema, bases, oprf?.commitments[0]);
+    const header = await this.#read(number, (segment) => decoder.add(segment));
+    return header && decoder.end();
   }
 
   /**
@@ -148,18 +126,7 @@ export class RunFiles {
 }
 
 /** Yields the contents of a file: the header, then the segments. */
-function* encodeRun(header: RunHeader, { store, rows, oprf }: Dataset): Iterable<Uint8Array> {
+function* encodeRun(header: RunHeader, claims: Claims): Iterable<Uint8Array> {
   yield encode(headerCodec, header);
-  let segment: Uint8Array[] = [];
-  let size = 0;
-  for (const row of rows) {
-    const record = oprf ? encodeWireRecord(store.entry(row)) : store.bytes(row);
-    segment.push(record);
-    size += record.length + 1;
-    if (size < SEGMENT_BYTES) continue;
-    yield encode(segmentCodec, segment);
-    segment = [];
-    size = 0;
-  }
-  yield encode(segmentCodec, segment);
+  yield* encodeClaims(claims);
 }

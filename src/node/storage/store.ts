@@ -260,6 +260,9 @@ interface OpenLog {
   readonly dropped: DroppedTail | null;
 }
 
+/** Returns the path of the store of bases in a bank's directory. */
+export const basesPath = (directory: string): string => join(directory, 'bases');
+
 const FILES = ['log', 'history'] as const;
 
 function identityOf({ manifest, bank }: StoreOptions, kind: (typeof FILES)[number]): LogIdentity {
