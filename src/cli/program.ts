@@ -61,6 +61,10 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Write a proof of what a sealed result says about one key or match.',
     load: () => import('./commands/receipt.js'),
   },
+  export: {
+    summary: 'Write the whole table of an epoch from a node’s store.',
+    load: () => import('./commands/export.js'),
+  },
   positions: {
     summary: 'Verify the banks’ net positions in a period of matching.',
     load: () => import('./commands/positions.js'),

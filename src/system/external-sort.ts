@@ -13,6 +13,7 @@ const BLOCK_TEXTS = 256;
 /**
  * Yields the texts in ascending order of their UTF-16 code units. Beyond `runLength` characters, sorted runs go to a
  * file in the system's temporary folder. The file has no name while it is in use, so not even a crash leaves it behind.
+ * An empty text is yielded at once, which lets the caller pause during a long sort.
  * @throws `OUTPUT_FAILED` if that file cannot be written or read
  */
 export function* sortTexts(texts: Iterable<string>, runLength = RUN_LENGTH): Generator<string> {
@@ -22,6 +23,10 @@ export function* sortTexts(texts: Iterable<string>, runLength = RUN_LENGTH): Gen
   let length = 0;
   try {
     for (const text of texts) {
+      if (text === '') {
+        yield text;
+        continue;
+      }
       run.push(text);
       length += text.length;
       if (length < runLength) continue;

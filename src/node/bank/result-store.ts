@@ -3,17 +3,20 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
-import { memoryBases } from '../../data/base/base-store.js';
-import { resultRows } from '../../data/outcome/result.js';
-import { isRowObject, readField, toRows } from '../../data/schema/row.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { type Result, resultChanges, resultRows } from '../../data/outcome/result.js';
+import { resultRoot } from '../../data/outcome/result-tree.js';
+import { isRowObject, readField, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
-import { ReceiptIssuer, sealedTree } from '../../protocol/seal/receipts/issuer.js';
-import { readSignatures, readTree, signersPathOf, TREE_FILE } from '../../report/files/tree-file.js';
+import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
+import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import { reconciledCsv } from '../../report/files/table-csv.js';
+import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
@@ -21,10 +24,37 @@ import { bankError } from '../service/bank-error.js';
 import { DIFFERENCES_FILE, readDifferences } from '../service/differences-file.js';
 import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
 import { expectSchema } from '../service/record-reader.js';
+import {
+  type ListFile,
+  openResultFolder,
+  type StoredResults,
+  streamResultFolder,
+} from '../service/stored-result.js';
 import type { NodeSetup } from '../service/types.js';
 import type { EpochResult } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });
+
+function* wholeRows(schema: Schema, result: Result) {
+  for (const { values } of resultRows(result)) if (!values.includes(undefined)) yield toRow(schema, values);
+}
+
+function* changedRows(schema: Schema, stored: StoredResults, { previous, result }: ListFile) {
+  for (const { before, after } of resultChanges(previous && stored.get(previous), stored.get(result)))
+    yield { before: before && toRow(schema, before.values), after: after && toRow(schema, after.values) };
+}
+
+/** Joins lines, so that each need not be written by itself. An empty line is a pause, and ends a piece. */
+function* inLargerPieces(lines: Iterable<string>): Generator<string> {
+  let piece = '';
+  for (const line of lines) {
+    piece += line;
+    if (line !== '' && piece.length < 2 ** 16) continue;
+    yield piece;
+    piece = '';
+  }
+  yield piece;
+}
 
 /**
  * The read side of a results folder. A folder appears and disappears by one rename on this thread, so each call
@@ -32,8 +62,6 @@ const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'diffe
  */
 export class ResultStore {
   readonly #folder: string;
-  /** The issuer of the last receipt. Building one hashes every row, and keeping one holds every row. */
-  #issuer: { readonly epoch: number; readonly issuer: WeakRef<ReceiptIssuer> } | null = null;
 
   constructor(
     private readonly setup: NodeSetup,
@@ -55,26 +83,45 @@ export class ResultStore {
     // The rows are checked against the seal's root, which shows nothing unless the banks signed that root.
     asInput(join(folder, 'seal.json'), () => checkSeal(manifest, seal, this.setup.suite));
     const sealed = { epoch, seal: sealDocument(manifest, seal), manifest: manifestDocument(manifest) };
-    if (state !== 'complete')
-      return { ...sealed, state, rows: null, partialRows: null, breaks: null, explanations: null };
+    const rowless = { rows: null, changes: null, changesSince: null, partialRows: null };
+    const withoutRows = { ...sealed, ...rowless, breaks: null, explanations: null };
+    if (state !== 'complete') return { ...withoutRows, state };
     const { schema } = manifest;
     expectSchema(this.schema, manifest, epoch);
-    const result = this.#readRows(epoch, manifest);
-    asInput(folder, () => sealedTree({ seal, ...result }));
-    const records = Array.from(resultRows(result), ({ values }) => values);
-    return {
-      ...sealed,
-      state,
-      rows: toRows(
-        schema,
-        records.filter((values) => !values.includes(undefined)),
-      ),
-      partialRows: toRows(
-        schema,
-        records.filter((values) => values.includes(undefined)),
-      ),
-      ...readDifferences(schema, join(folder, DIFFERENCES_FILE)),
-    };
+    const { file, results } = this.#open(epoch, manifest);
+    try {
+      const result = results.find(file.result);
+      // The results folder has outlived the state folder, as after a lost disk.
+      if (!result) return { ...withoutRows, state: 'seal-only' };
+      if (!equalBytes(resultRoot(result), seal.root)) inputError(folder, 'its rows are not the sealed ones');
+      const listed = result.list.rows.map(({ values }) => values);
+      return {
+        ...sealed,
+        state,
+        rows: this.#stream(epoch, manifest, (stored) => wholeRows(schema, stored.get(file.result))),
+        changes: this.#stream(epoch, manifest, (stored) => changedRows(schema, stored, file)),
+        changesSince: file.previous?.epoch ?? null,
+        partialRows: toRows(
+          schema,
+          listed.filter((values) => values.includes(undefined)),
+        ),
+        ...readDifferences(schema, join(folder, DIFFERENCES_FILE)),
+      };
+    } finally {
+      results.close();
+    }
+  }
+
+  /**
+   * Returns the text of an epoch's `reconciled.csv`, in pieces.
+   * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `INPUT_UNREADABLE`
+   */
+  table(epoch: number): AsyncIterable<string> {
+    const { manifest } = this.#readComplete(epoch);
+    this.#withResult(epoch, manifest, () => {});
+    return this.#stream(epoch, manifest, (stored, { result }) =>
+      inLargerPieces(reconciledCsv(manifest.schema, resultRows(stored.get(result)))),
+    );
   }
 
   /**
@@ -94,17 +141,15 @@ export class ResultStore {
   }
 
   /**
-   * Returns the issuer of an epoch's receipts.
-   * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `RECEIPT_NOT_SIGNED`, `RESULT_NOT_SEALED`, `INPUT_UNREADABLE`
+   * Issues a receipt for a key of an epoch.
+   * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `RESULT_NOT_SEALED`, `INPUT_UNREADABLE`, or a `RECEIPT_…` code
    */
-  issuer(epoch: number): ReceiptIssuer {
+  receipt(epoch: number, ...request: Parameters<ReceiptIssuer['receipt']>): ReceiptDocument {
     const { manifest, seal } = this.#readComplete(epoch);
-    const known = this.#issuer?.epoch === epoch && this.#issuer.issuer.deref();
-    if (known) return known;
-    const result = { manifest, seal, ...this.#readRows(epoch, manifest) };
-    const issuer = new ReceiptIssuer(result, this.#signatures(epoch, manifest), this.setup.suite);
-    this.#issuer = { epoch, issuer: new WeakRef(issuer) };
-    return issuer;
+    const signatures = this.#signatures(epoch, manifest);
+    return this.#withResult(epoch, manifest, (result) =>
+      new ReceiptIssuer({ manifest, seal, ...result }, signatures, this.setup.suite).receipt(...request),
+    );
   }
 
   #epochs(): number[] {
@@ -149,9 +194,32 @@ export class ResultStore {
     );
   }
 
-  #readRows(epoch: number, manifest: Manifest) {
-    const file = join(epochFolder(this.#folder, epoch), TREE_FILE);
-    return asInput(file, () => readTree(manifest, this.#readSeal(epoch).seal, file, memoryBases(manifest)));
+  #open(epoch: number, manifest: Manifest) {
+    const folder = epochFolder(this.#folder, epoch);
+    if (!existsSync(folder))
+      throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `this bank has pruned epoch ${epoch}`);
+    return openResultFolder(folder, manifest, this.setup.config.directory);
+  }
+
+  #withResult<T>(epoch: number, manifest: Manifest, use: (result: Result) => T): T {
+    const { file, results } = this.#open(epoch, manifest);
+    try {
+      return use(results.get(file.result));
+    } finally {
+      results.close();
+    }
+  }
+
+  /** Returns an iterable that reads the store anew each time, and that `JSON.stringify` leaves out. */
+  #stream<T>(
+    epoch: number,
+    manifest: Manifest,
+    read: (stored: StoredResults, file: ListFile) => Iterable<T>,
+  ): AsyncIterable<T> & { toJSON(): undefined } {
+    return {
+      [Symbol.asyncIterator]: () => streamResultFolder(() => this.#open(epoch, manifest), read),
+      toJSON: () => undefined,
+    };
   }
 
   #signatures(epoch: number, manifest: Manifest): RootSignature[] {

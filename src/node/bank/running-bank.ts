@@ -209,9 +209,8 @@ export class RunningBank implements BankHandle {
     // The signatures of the root arrive after the seal.
     while (!this.#end && performance.now() < giveUpAt && !this.#results.isSigned(epoch))
       await this.#change(signal);
-    const issuer = this.#results.issuer(epoch);
     try {
-      return issuer.receipt(keyTexts, { absence });
+      return this.#results.receipt(epoch, keyTexts, { absence });
     } catch (error) {
       if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
       this.#expectOpen();
@@ -219,7 +218,7 @@ export class RunningBank implements BankHandle {
         this.#service.transcript((error.detail as ReceiptError).digest!),
         signal,
       );
-      return issuer.receipt(keyTexts, { absence, transcript });
+      return this.#results.receipt(epoch, keyTexts, { absence, transcript });
     }
   }
 
@@ -267,6 +266,7 @@ export class RunningBank implements BankHandle {
       monitor: service.monitor,
       results,
       ledger: ledgerOf(config, consortium, suite),
+      table: (epoch) => this.#results.table(epoch),
       transcript: (keyDigest) => service.transcript(keyDigest),
       requestEpoch: () => service.request(),
     });

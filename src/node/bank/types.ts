@@ -4,7 +4,7 @@
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OnlyFields, RowInput, TypesOf } from '../../data/schema/row.js';
+import type { OnlyFields, PartialRow, Row, RowInput, TypesOf } from '../../data/schema/row.js';
 import type { FieldValue, Schema } from '../../data/schema/schema-types.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
@@ -81,13 +81,36 @@ interface SealedEpoch {
   readonly manifest: ManifestDocument;
 }
 
+/** The rows that two results have for one key. A row lacks its undecided fields. */
+interface RowChange<S extends Schema> {
+  /** The earlier row, or null if the key was added. */
+  readonly before: PartialRow<S> | null;
+  /** The later row, or null if the key was removed or is now undecided. */
+  readonly after: PartialRow<S> | null;
+}
+
 /** An epoch whose sealed rows this bank has. */
-interface CompleteEpoch<S extends Schema> extends SealedEpoch, ReconciledTable<S> {
+interface CompleteEpoch<S extends Schema> extends SealedEpoch, Omit<ReconciledTable<S>, 'rows'> {
   /**
-   * The bank has the rows. The seal was verified, and the rows checked against its root, when they were read.
+   * The bank has the rows. The seal was verified, and compared with the root under which the bank stores the rows.
    * The seal does not cover `breaks` and `explanations`, which are this bank's own account.
    */
   readonly state: 'complete';
+  /**
+   * The rows whose fields are all decided, in no particular order. Each iteration streams the whole table from the
+   * bank's store, and throws `RESULT_UNAVAILABLE` if `keepResults` has removed the epoch by then.
+   */
+  readonly rows: AsyncIterable<Row<S>>;
+  /**
+   * The keys whose whole or partial row differs from that in the epoch `changesSince`, in no particular order. They
+   * are streamed like `rows`, in time proportional to their number.
+   */
+  readonly changes: AsyncIterable<RowChange<S>>;
+  /**
+   * The previous epoch whose rows the bank had. It is null if there is none under this manifest: `changes` then adds
+   * every row, and a copy of the table must be emptied first.
+   */
+  readonly changesSince: number | null;
   /**
    * Whether `breaks` and `explanations` were stored without sensitive values, as they are unless the configuration
    * has `unmaskedBreaks`. Breaks then lack each value and record that contains one, a sensitive key is null, and
@@ -106,6 +129,10 @@ interface EpochWithoutRows extends SealedEpoch {
   /** Null, and not an empty list, so that missing rows are not taken for an empty table. */
   readonly rows: null;
   /** Null. */
+  readonly changes: null;
+  /** Null. */
+  readonly changesSince: null;
+  /** Null. */
   readonly partialRows: null;
   /** Null. */
   readonly breaks: null;
@@ -114,8 +141,8 @@ interface EpochWithoutRows extends SealedEpoch {
 }
 
 /**
- * A sealed epoch as one bank has it. If `state` is `complete`, it is a `ReconciledTable` with its seal. Otherwise
- * the bank has only the seal, and `rows` and `breaks` are null. `JSON.stringify` accepts it.
+ * A sealed epoch as one bank has it. If `state` is `complete`, it has the changes, rows and breaks. Otherwise
+ * the bank has only the seal, and they are null. `JSON.stringify` accepts it, and leaves out the streams `rows` and `changes`.
  *
  * @category Running a bank
  * @stable
@@ -172,12 +199,12 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * `after`, or else with the oldest one that the bank has.
    *
    * Results are read from the results folder one at a time. They therefore survive a restart, any number of
-   * consumers can iterate, and a slow one holds one epoch in memory. The bank does not remember what was
+   * consumers can iterate, and none holds a table in memory. The bank does not remember what was
    * consumed: store `result.epoch` together with its effects, and pass it as `after` at the next start.
    *
    * The iteration ends when the bank has closed. If the bank fails, it yields the remaining results and then
    * throws the bank's error.
-   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a seal or its rows were altered
+   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a seal or its folder was altered
    */
   results(options?: {
     readonly after?: number | undefined;

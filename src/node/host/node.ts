@@ -116,7 +116,7 @@ export class Node {
     let oprf: OprfHost | null = null;
     let bases: StoredBases | null = null;
     try {
-      bases = await (options.fileSystem ?? nodeFileSystem).openBases(basesPath(options.directory), manifest);
+      bases = (options.fileSystem ?? nodeFileSystem).openBases(basesPath(options.directory), manifest);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });

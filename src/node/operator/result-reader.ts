@@ -3,15 +3,19 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import * as v from 'valibot';
+import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { systemReason } from '../../system/errors.js';
 import { epochFolder } from '../ledger/files.js';
 
-/** The only files of an epoch's folder that are served. */
+/** The files that have rows, with their sensitive values. */
+export const ROW_FILES = [CHANGES_FILE, TABLE_FILE];
+
+/** The only files of an epoch that are served. The whole table is not in its folder, but is written on request. */
 export const RESULT_FILES = [
   'report.html',
   'breaks.csv',
-  'reconciled.csv',
+  ...ROW_FILES,
   'explain.jsonl',
   'advice.json',
   'seal.json',
@@ -89,7 +93,7 @@ export class ResultReader {
     try {
       const file = this.path(epoch, 'seal.json');
       const [{ mtime: at, size }, names] = await Promise.all([stat(file), readdir(this.path(epoch))]);
-      const files = RESULT_FILES.filter((name) => names.includes(name));
+      const files = RESULT_FILES.filter((name) => names.includes(name === TABLE_FILE ? CHANGES_FILE : name));
       const known = this.#cache.get(epoch);
       if (known?.at.getTime() === at.getTime()) return { ...known, files };
       if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };

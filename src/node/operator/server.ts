@@ -14,6 +14,7 @@ import { pipeline } from 'node:stream/promises';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
+import { TABLE_FILE } from '../../report/files/table-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { systemReason, usageError } from '../../system/errors.js';
 import { EXPORT_FORMATS, exportBreaks } from '../ledger/export.js';
@@ -27,7 +28,7 @@ import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
 import { periodFiles } from './periods-panel.js';
 import { answerReplication } from './replication-api.js';
-import { RESULT_FILES, ResultReader } from './result-reader.js';
+import { RESULT_FILES, ResultReader, ROW_FILES } from './result-reader.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
 
@@ -45,6 +46,8 @@ export interface OperatorOptions {
   readonly results: string;
   /** The break ledger, if the page should show it. */
   readonly ledger?: Ledger;
+  /** Handles `GET /epochs/N/reconciled.csv`: returns the text of an epoch's whole table, in pieces. */
+  readonly table?: (epoch: number) => AsyncIterable<string>;
   /** Handles `POST /oprf/DIGEST`: requests the OPRF transcript for a record's key. */
   readonly transcript?: (keyDigest: Uint8Array) => Promise<Uint8Array>;
   /**
@@ -176,12 +179,11 @@ export function operatorRoutes(
     const { schema } = monitor.status().manifest;
     if (!(isMatching(schema) ? periodFiles(schema) : RESULT_FILES).includes(name))
       return json(404, { error: 'nothing is here' });
-    if (name === 'reconciled.csv' && hasSensitive(schema))
-      return json(403, {
-        error: 'the table has sensitive fields: it is in the folder of results, and is not served',
-      });
-    return wantsTicket
-      ? json(200, { url: `${file}?ticket=${access.ticket(file)}` })
+    if (ROW_FILES.includes(name) && hasSensitive(schema))
+      return json(403, { error: 'the table has sensitive fields, so it is not served: use concordat export' });
+    if (wantsTicket) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
+    return name === TABLE_FILE && options.table
+      ? wholeTable(options.table, Number(epoch))
       : resultFile(results, Number(epoch), name);
   };
 }
@@ -205,6 +207,20 @@ async function ledgerResponse(ledger: Ledger, path: string, request: IncomingMes
   }
 }
 
+const downloadHeaders = (epoch: number, name: string): HttpResponse['headers'] => ({
+  'content-type': 'application/octet-stream',
+  'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
+});
+
+function wholeTable(table: (epoch: number) => AsyncIterable<string>, epoch: number): HttpResponse {
+  try {
+    return { status: 200, headers: downloadHeaders(epoch, TABLE_FILE), body: Readable.from(table(epoch)) };
+  } catch (error) {
+    if (!isConcordatError(error) || !/^RESULT_(UNAVAILABLE|PRUNED)$/.test(error.code)) throw error;
+    return json(404, { error: `epoch ${epoch} has no ${TABLE_FILE}` });
+  }
+}
+
 async function resultFile(results: ResultReader, epoch: number, name: string): Promise<HttpResponse> {
   const file = await open(results.path(epoch, name)).catch((error) =>
     error.code === 'ENOENT' ? null : Promise.reject(error),
@@ -213,10 +229,7 @@ async function resultFile(results: ResultReader, epoch: number, name: string): P
   const headers: HttpResponse['headers'] =
     name === 'report.html'
       ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
-      : {
-          'content-type': 'application/octet-stream',
-          'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
-        };
+      : downloadHeaders(epoch, name);
   return { status: 200, headers, body: file.createReadStream() };
 }
 

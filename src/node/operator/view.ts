@@ -393,7 +393,7 @@ async function breaksSection(
     : '';
   if ('fault' in past) return html`${remark(past.fault)}${back}`;
   return html`<p>Epoch ${past.epoch} <span class="soft">· result <code>${past.resultRoot}</code></span></p><div>${await breaksTable(results, past)}</div>
-<div class="actions">${past.files.filter((file) => !isSensitive || file !== 'reconciled.csv').map((file) => fileButton(past.epoch, file))}${back}</div>`;
+<div class="actions">${past.files.filter((file) => !isSensitive || !ROW_FILES.includes(file)).map((file) => fileButton(past.epoch, file))}${back}</div>`;
 }
 
 /** A fault of a bank for which there is evidence. */

@@ -1,22 +1,32 @@
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { scheduledTimeOf } from '../../protocol/barrier/time.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { runOf } from '../../protocol/signing/run.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';
-import { wholeTableFiles } from '../../report/files/tree-file.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { type OutputFiles, replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
-import { epochFolder } from '../ledger/files.js';
+import { epochFolder, epochFolders } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
-import type { NodeConfig } from './config.js';
+import { removeBaseStore } from '../storage/base-store.js';
+import { basesPath } from '../storage/store.js';
+import { type NodeConfig, storeFolder } from './config.js';
 import { DIFFERENCES_FILE, differencesJsonl } from './differences-file.js';
 import { type ConsortiumConfiguration, configurationAt, latestConfiguration } from './reconfiguration.js';
+import {
+  LIST_FILE,
+  type ListFile,
+  latestListFile,
+  listJson,
+  readListFile,
+  referenceTo,
+  StoredResults,
+} from './stored-result.js';
 
 /** The permissions of an epoch's folder. It holds the bank's records, so other users must not enter it. */
 const FOLDER_MODE = 0o750;
@@ -25,6 +35,8 @@ const FOLDER_MODE = 0o750;
 export interface EpochInfo {
   /** The number of records that this node read for the sealed run. */
   readonly records?: number;
+  /** The number of keys on which those records differed from the epoch's base. */
+  readonly claims?: number;
   /** The number of skipped rows. This and the notices are unknown after a restart during the epoch. */
   readonly skipped?: number;
   readonly notices?: readonly string[];
@@ -45,6 +57,13 @@ export function runFields(run: number): { run: number; scheduled: string | null 
  */
 export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
+
+/** A sealed epoch, with the first epoch of its manifest. */
+interface NodeResult extends BankResult {
+  readonly firstEpoch: number;
+}
+
+type PendingResult = NodeResult & { readonly info: EpochInfo | null };
 
 /** The contents of `progress.json`. Nothing that the bank signs depends on them. */
 export interface NodeProgress {
@@ -88,7 +107,10 @@ export class ResultWriter {
   readonly progress: NodeProgress;
   #isSwept = false;
   #prunedAt = 0;
-  readonly #pending = new Map<number, BankResult & { readonly info: EpochInfo | null }>();
+  readonly #pending = new Map<number, PendingResult>();
+  #basesPrunedAt = 0;
+  /** The latest result with rows that was written. It is undefined until the folders have been searched. */
+  #latest: Pick<ListFile, 'firstEpoch' | 'result'> | null | undefined;
 
   constructor(
     private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks' | 'keepResults'>,
@@ -101,7 +123,7 @@ export class ResultWriter {
     return [...this.#pending.keys()].sort((a, b) => a - b);
   }
 
-  add(result: BankResult, info: EpochInfo | null): void {
+  add(result: NodeResult, info: EpochInfo | null): void {
     const { epoch } = result.sealed;
     if (epoch >= this.progress.published && !this.#pending.get(epoch)?.sealed.outcome)
       this.#pending.set(epoch, { ...result, info });
@@ -134,35 +156,75 @@ export class ResultWriter {
   flush(onWritten: (epoch: number, folder: string) => void): void {
     for (const epoch of this.pending) {
       const result = this.#pending.get(epoch)!;
-      const { manifest, bank, sealed, info } = result;
+      const { manifest, sealed } = result;
       const folder = epochFolder(this.config.results, epoch);
       const seal = sealDocument(manifest, sealed.seal);
-      if (!existsSync(folder)) {
-        const state = resultState(sealed);
-        const files: ReturnType<typeof outcomeFiles> =
-          state === 'complete'
-            ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
-            : new Map([['seal.json', jsonText(seal)]]);
-        if (state === 'complete') for (const file of wholeTableFiles(sealed.outcome!)) files.set(...file);
-        if (state === 'complete')
-          files.set(
-            DIFFERENCES_FILE,
-            differencesJsonl(manifest.schema, sealed.outcome!, this.config.unmaskedBreaks),
-          );
-        for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
-        const run = runFields(runOf(sealed.seal.header));
-        files.set(
-          'epoch.json',
-          jsonText({ version: 1, epoch, bank, state, written: new Date(), ...run, ...info }),
-        );
-        this.writeFolder(epoch, files);
-      } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
+      if (!existsSync(folder)) this.#write(result);
+      else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');
       this.progress.published = epoch + 1;
       this.save();
       this.#pending.delete(epoch);
       onWritten(epoch, folder);
     }
+  }
+
+  /** Writes the folder of a sealed epoch. It reads the store by itself, because the bank may have closed it. */
+  #write(pending: PendingResult): void {
+    const { manifest, bank, sealed, firstEpoch, info } = pending;
+    const { epoch, seal } = sealed;
+    const { results, directory, unmaskedBreaks } = this.config;
+    const state = resultState(sealed);
+    const write = (files: ReturnType<typeof outcomeFiles>, details = {}): void => {
+      for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
+      const run = runFields(runOf(seal.header));
+      const about = { version: 1, epoch, bank, state, written: new Date(), ...run, ...details, ...info };
+      this.writeFolder(epoch, files.set('epoch.json', jsonText(about)));
+    };
+    if (state !== 'complete') {
+      write(new Map([['seal.json', jsonText(sealDocument(manifest, seal))]]));
+      return;
+    }
+    if (this.#latest === undefined) this.#latest = latestListFile(results);
+    const stored = new StoredResults(manifest, directory, firstEpoch);
+    try {
+      const result = referenceTo(manifest, epoch, sealed.outcome!);
+      const outcome = { ...sealed.outcome!, base: stored.get(result).base };
+      // Another manifest may have another schema, so its first result is written as a whole.
+      const earlier = this.#latest?.firstEpoch === firstEpoch ? this.#latest.result : null;
+      const earlierRows = earlier && stored.find(earlier);
+      const previous = earlierRows && earlier;
+      const files = outcomeFiles(
+        { manifest, bank, sealed: { ...sealed, outcome } },
+        { previous: earlierRows, unmaskedBreaks, advice: true },
+      );
+      files.set(DIFFERENCES_FILE, differencesJsonl(manifest.schema, outcome, unmaskedBreaks));
+      files.set(LIST_FILE, listJson(epochFolder(results, epoch), { directory, firstEpoch, result, previous }));
+      write(files, { changesSince: previous?.epoch ?? null });
+      this.#latest = { firstEpoch, result };
+    } finally {
+      stored.close();
+    }
+  }
+
+  /**
+   * Deletes the bases that no remaining folder refers to, if `keepResults` is set.
+   * @param firstEpochs the first epoch of each manifest, up to the one in force
+   * @param pruneBefore deletes the earlier bases from the store of the manifest in force
+   * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`
+   */
+  pruneBases(firstEpochs: readonly number[], pruneBefore: (root: Uint8Array) => void): void {
+    const { results, directory } = this.config;
+    if (this.#basesPrunedAt === this.#prunedAt) return;
+    const folder = epochFolders(results).find((each) => existsSync(join(each, LIST_FILE)));
+    const oldest = folder && readListFile(folder);
+    if (oldest) {
+      for (const first of firstEpochs.filter((each) => each < oldest.firstEpoch))
+        asOutput(directory, () => removeBaseStore(basesPath(storeFolder(directory, first))));
+      if (oldest.firstEpoch === firstEpochs.at(-1))
+        pruneBefore(fromHex((oldest.previous ?? oldest.result).base));
+    }
+    this.#basesPrunedAt = this.#prunedAt;
   }
 
   /**

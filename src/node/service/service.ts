@@ -31,6 +31,7 @@ import { expectLogCanFollow } from './log-reconfiguration.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
+  configurationsUpTo,
   epochsWith,
   latestConfiguration,
   proposedConfiguration,
@@ -271,9 +272,11 @@ export class NodeService {
     const rejection = connected.rejection();
     if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();
-    await this.#attempt('results not pruned', () =>
-      this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old })),
-    );
+    await this.#attempt('results not pruned', () => {
+      this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old }));
+      const firstEpochs = configurationsUpTo(session.consortium).map(({ chain }) => chain.epoch);
+      this.#results.pruneBases(firstEpochs, connected.pruneBases);
+    });
     if (connected.periods) return this.#tickPeriods(connected.periods, isWritten);
     // With `once`, a bank that began its epoch only after the others had sealed it keeps running for the
     // epoch that they now request.

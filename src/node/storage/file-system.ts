@@ -1,6 +1,8 @@
 import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { openBaseStore, type StoredBases } from './base-store.js';
 
 /** A file that is open for reading and writing. */
 export interface OpenFile {
@@ -46,6 +48,8 @@ export interface FileSystem {
   remove(path: string): Promise<void>;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
+  /** Opens or creates a store of bases. It is a database, which does its own file operations. */
+  openBases(path: string, format: WireRecordFormat): StoredBases;
 }
 
 /**
@@ -97,6 +101,7 @@ export const nodeFileSystem: FileSystem = {
         throw error;
       },
     ),
+  openBases: (path, format) => openBaseStore(path, format),
   rename: (from, to) => fs.rename(from, to),
   link: (from, to) => fs.link(from, to),
   remove: (path) => fs.unlink(path),

@@ -29,7 +29,12 @@ const VERBATIM: CellStyle = { isNeutral: false };
  */
 export function* reconciledCsv(schema: Schema, rows: Iterable<Row>, style = VERBATIM): Generator<string> {
   function* keyedLines(): Generator<string> {
-    for (const row of rows) yield sortKey(schema, row) + lineOf(schema, row, style);
+    let count = 0;
+    for (const row of rows) {
+      yield sortKey(schema, row) + lineOf(schema, row, style);
+      // An empty piece passes the sort at once, so that a node that serves the table can pause.
+      if (++count % 4096 === 0) yield '';
+    }
   }
   yield csvLine(schema.fields.map(({ name }) => name));
   yield* inKeyOrder(keyedLines());

@@ -1,0 +1,79 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { loadBls } from '../../crypto/bls/load.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { countRows } from '../../data/outcome/result.js';
+import { resultRoot } from '../../data/outcome/result-tree.js';
+import { epochFolder } from '../../node/ledger/files.js';
+import { readConfig } from '../../node/service/config.js';
+import {
+  configurationAt,
+  genesisConfiguration,
+  latestConfiguration,
+  readManifestFile,
+} from '../../node/service/reconfiguration.js';
+import { latestListFile, openResultFolder } from '../../node/service/stored-result.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
+import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { defaultSuite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/files/formats.js';
+import { SIGNERS_FILE, signersPathOf, wholeTableFiles } from '../../report/files/tree-file.js';
+import { asVerification } from '../../report/text/not-verified.js';
+import { counted } from '../../report/text/numbers.js';
+import { inputError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { writeDirectory } from '../../system/output.js';
+import { wholeNumber } from '../options.js';
+import { printLines } from '../output.js';
+
+interface ExportFlags {
+  readonly config: string;
+  readonly epoch?: number;
+  readonly out: string;
+  readonly json?: boolean;
+}
+
+/** `concordat export`: writes the whole table of an epoch from a node's store, while the node may run. */
+export function define(command: Command): void {
+  command
+    .option('--config <file>', 'the node’s configuration', 'node.json')
+    .option('--epoch <number>', 'the epoch (default: the latest whose rows the node has)', wholeNumber(0))
+    .option('--out <folder>', 'where to write the table, with what verify and receipt need', 'out')
+    .option('--json', 'print the epoch and the number of rows as JSON')
+    .action(exportTable);
+}
+
+async function exportTable(flags: ExportFlags): Promise<void> {
+  // The table has the bank's records, so other users must not be able to read it.
+  process.umask(process.umask(0o027) | 0o027);
+  const config = readConfig(flags.config).orThrow();
+  const suite = defaultSuite(await loadBls());
+  const epoch =
+    flags.epoch ??
+    latestListFile(config.results)?.result.epoch ??
+    inputError(config.results, 'it has no epoch with rows yet');
+  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
+  const { manifest } = configurationAt(latestConfiguration(genesis, config.successors, suite), epoch);
+  const folder = epochFolder(config.results, epoch);
+  const sealFile = join(folder, 'seal.json');
+  const document = readJson(sealFile);
+  const seal = asVerification(sealFile, () => readSeal(document, manifest));
+  asVerification(sealFile, () => checkSeal(manifest, seal, suite));
+  const { file, results } = openResultFolder(folder, manifest, config.directory);
+  try {
+    const result = results.get(file.result);
+    if (!equalBytes(resultRoot(result), seal.root)) inputError(folder, 'its rows are not the sealed ones');
+    const files = new Map(wholeTableFiles(result));
+    files.set('seal.json', jsonText(sealDocument(manifest, seal)));
+    files.set('manifest.json', jsonText(manifestDocument(manifest)));
+    if (existsSync(signersPathOf(folder))) files.set(SIGNERS_FILE, jsonText(readJson(signersPathOf(folder))));
+    writeDirectory(flags.out, files);
+    const rows = countRows(result);
+    printLines(flags, { epoch, rows, folder: flags.out }, [
+      `${flags.out}: ${counted(rows, 'row')} of epoch ${epoch}.`,
+    ]);
+  } finally {
+    results.close();
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * The rows of a node's results. A results folder has no whole table. Its file `list.json` names a base in the node's
+ * store and has the result's list, and likewise for the previous result, from which `changes.csv` starts.
+ */
+
+import { existsSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import * as v from 'valibot';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { type Result, resultListCodec } from '../../data/outcome/result.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { jsonText } from '../../report/files/formats.js';
+import { asInput, inputError } from '../../system/errors.js';
+import { epochFolders, readJsonAs } from '../ledger/files.js';
+import { hex32, naturalNumber } from '../ledger/observations.js';
+import { openBaseStore, type StoredBases } from '../storage/base-store.js';
+import { basesPath } from '../storage/store.js';
+import { bankError } from './bank-error.js';
+import { storeFolder } from './config.js';
+
+/** The name of the file in an epoch's folder. It is as confidential as the table, and never served over HTTP. */
+export const LIST_FILE = 'list.json';
+
+const referenceShape = v.object({
+  epoch: naturalNumber,
+  base: hex32,
+  list: v.pipe(v.string(), v.base64()),
+});
+const listShape = v.object({
+  version: v.literal(1),
+  /** The node's state folder, relative to the epoch's folder, for commands that are given only the latter. */
+  directory: v.string(),
+  /** The first epoch of the manifest, which names its store. */
+  firstEpoch: naturalNumber,
+  result: referenceShape,
+  previous: v.nullable(referenceShape),
+});
+
+/** The contents of {@link LIST_FILE}. */
+export type ListFile = v.InferOutput<typeof listShape>;
+
+/** A result without its rows: the root of its base in hexadecimal, and its encoded list in base64. */
+export type ResultReference = ListFile['result'];
+
+/**
+ * Reads the file of an epoch's folder, or returns null if the bank has only the seal of that epoch.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readListFile(folder: string): ListFile | null {
+  const file = join(folder, LIST_FILE);
+  return existsSync(file) ? readJsonAs(listShape, file) : null;
+}
+
+/**
+ * Reads the file of the latest epoch that has one.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function latestListFile(results: string): ListFile | null {
+  const folder = epochFolders(results).findLast((each) => existsSync(join(each, LIST_FILE)));
+  return folder ? readListFile(folder) : null;
+}
+
+/** Returns the text of the file for an epoch's folder. */
+export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): string =>
+  jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
+
+/** Returns the reference to the result of an epoch. */
+export function referenceTo({ schema }: Manifest, epoch: number, { base, list }: Result): ResultReference {
+  const encoded = Buffer.from(encode(resultListCodec(schema), list));
+  return { epoch, base: toHex(base.summary.root), list: encoded.toString('base64') };
+}
+
+/** Reads the results of one manifest from a node's store. The node may run meanwhile, in any process. */
+export class StoredResults {
+  readonly #path: string;
+  readonly #bases: StoredBases | null;
+
+  /** @param directory the node's state folder */
+  constructor(
+    private readonly manifest: Manifest,
+    directory: string,
+    firstEpoch: number,
+  ) {
+    this.#path = basesPath(storeFolder(directory, firstEpoch));
+    this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, manifest, { readOnly: true }) : null;
+  }
+
+  /**
+   * Returns a result, which is readable until `close`. Returns null if the store lacks its base.
+   * @throws `INPUT_UNREADABLE`
+   */
+  find({ base: root, list }: ResultReference): Result | null {
+    const base = this.#bases?.get(fromHex(root));
+    const codec = resultListCodec(this.manifest.schema);
+    const bytes = new Uint8Array(Buffer.from(list, 'base64'));
+    return base ? { base, list: asInput(LIST_FILE, () => decode(codec, bytes)) } : null;
+  }
+
+  /**
+   * Like {@link find}, for a result that must be there.
+   * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
+   */
+  get(reference: ResultReference): Result {
+    const result = this.find(reference);
+    if (result) return result;
+    const { epoch } = reference;
+    throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `${this.#path} lacks the rows of epoch ${epoch}`);
+  }
+
+  close(): void {
+    this.#bases?.close();
+  }
+}
+
+/**
+ * Opens the store that has the rows of an epoch's folder. The caller must close it.
+ * @param directory the node's state folder, if it is known
+ * @throws `INPUT_UNREADABLE`
+ */
+export function openResultFolder(folder: string, manifest: Manifest, directory?: string) {
+  const file = readListFile(folder) ?? inputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
+  const results = new StoredResults(manifest, directory ?? resolve(folder, file.directory), file.firstEpoch);
+  return { file, results };
+}
+
+/** The milliseconds after which a long read lets the node handle its messages. */
+const SLICE_MS = 10;
+
+/** Yields what `read` finds in the store of an epoch's folder, without holding up the node. */
+export async function* streamResultFolder<T>(
+  open: () => ReturnType<typeof openResultFolder>,
+  read: (results: StoredResults, file: ListFile) => Iterable<T>,
+): AsyncGenerator<T, void> {
+  const { file, results } = open();
+  try {
+    let pauseAt = performance.now() + SLICE_MS;
+    for (const item of read(results, file)) {
+      yield item;
+      if (performance.now() < pauseAt) continue;
+      await setImmediate();
+      pauseAt = performance.now() + SLICE_MS;
+    }
+  } finally {
+    results.close();
+  }
+}
