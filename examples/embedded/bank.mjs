@@ -10,9 +10,11 @@ const accounts = [
 const bank = await openBank({ config: process.argv[2], records: () => accounts, onError: console.error });
 process.once('SIGINT', () => bank.close());
 
-for await (const { epoch, manifest, rows, breaks } of bank.results()) {
-  if (rows === null) continue; // This bank missed the epoch, and has only its seal.
+for await (const { epoch, manifest, changes, breaks } of bank.results()) {
+  if (changes === null) continue; // This bank missed the epoch, and has only its seal.
+  const changed = [];
+  for await (const { after } of changes) changed.push(after);
   const receipt = await bank.receipt({ epoch, key: { id: 1 } });
   const { claim } = await verifyReceipt(manifest, receipt);
-  console.log(JSON.stringify({ epoch, rows, breaks, claim }));
+  console.log(JSON.stringify({ epoch, changed, breaks, claim }));
 }

@@ -24,8 +24,12 @@ const accounts = [
 try {
   const bank = await openBank({ config, transport, records: () => accounts, onError: console.error });
   process.once('SIGINT', () => bank.close());
-  for await (const { epoch, seal, rows } of bank.results())
+  for await (const { epoch, seal, rows: table } of bank.results()) {
+    const rows = [];
+    for await (const row of table ?? []) rows.push(row);
+    rows.sort((a, b) => Number(a.id - b.id));
     console.log(JSON.stringify({ epoch, root: seal.resultRoot, rows }));
+  }
 } finally {
   await nats.close();
 }

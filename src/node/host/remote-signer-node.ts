@@ -1,6 +1,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Decoded } from '../../crypto/encoding/encoding.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import type { Base, BaseStore, BaseSummary } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
@@ -15,6 +17,12 @@ import type { ScanOptions } from '../../replication/operations/state-machine.js'
 import type { StateItem } from '../../replication/state/node.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import type { HostedDecision } from '../replication/decision-host.js';
+import type { StoredBases } from '../storage/base-store.js';
+import { asClaims, encodeClaims } from '../storage/claims-segments.js';
+import { nodeFileSystem } from '../storage/file-system.js';
+import { fileOperation } from '../storage/log-error.js';
+import { basesPath } from '../storage/store.js';
+import { copyBase } from './base-copy.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
@@ -22,6 +30,7 @@ import {
   decisionRequestCodec,
   epochRequestCodec,
   replicaRequestCodec,
+  type SignerSealedOutput,
   type VoteRequest,
 } from './signer-requests.js';
 import type { Transport } from './transport.js';
@@ -33,6 +42,8 @@ export interface RemoteSignerNodeOptions {
   readonly manifest: Manifest;
   /** The signer that holds the bank's keys. It is closed with the node. */
   readonly signer: Signer;
+  /** The folder for the host's copy of the signer's bases. It is created if missing. */
+  readonly directory: string;
   /** The links to the other banks. Every one of them must also run a signer, local or remote. */
   readonly transport: Transport;
   /**
@@ -51,20 +62,51 @@ export interface RemoteSignerNodeOptions {
   readonly onFailure?: (failure: unknown) => void;
 }
 
+type SignerStatus = Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'> & {
+  readonly base: BaseSummary | null;
+};
+
+/** An event of the signer's epoch service. */
+type EpochEvent =
+  | Exclude<Output, SealedOutput>
+  | SignerSealedOutput
+  | { readonly type: 'oprf'; readonly event: OprfEvent };
+
 /**
  * A bank's host that holds no secret key and no log. It carries messages, supplies records and receives
  * results. The protocol runs in the {@link Signer}, whose errors any method may reject with. An epoch
- * continues in the signer while no host is connected.
+ * continues in the signer while no host is connected. The signer has its own bases, and the host keeps a copy of
+ * those that it needs.
  */
 export class RemoteSignerNode {
-  private constructor(private readonly options: RemoteSignerNodeOptions) {}
+  /** The end of the work that has been queued. The queue keeps outputs in order while a base is copied. */
+  #queue: Promise<unknown> = Promise.resolve();
+
+  private constructor(
+    private readonly options: RemoteSignerNodeOptions,
+    private readonly storedBases: StoredBases,
+  ) {}
 
   /**
    * Starts the transport and connects it to the signer.
-   * @throws whatever the transport throws
+   * @throws `LogError`, or whatever the transport throws
    */
   static async open(options: RemoteSignerNodeOptions): Promise<RemoteSignerNode> {
-    const { signer, transport, onOutput, onOprf, onEvent, onFailure } = options;
+    const { directory, manifest } = options;
+    await fileOperation(directory, 'mkdir', () => nodeFileSystem.makeDirectory(directory));
+    const bases = nodeFileSystem.openBases(basesPath(directory), manifest);
+    const node = new RemoteSignerNode(options, bases);
+    try {
+      await node.#connect();
+      return node;
+    } catch (error) {
+      bases.close();
+      throw error;
+    }
+  }
+
+  async #connect(): Promise<void> {
+    const { signer, transport, onOutput, onOprf, onEvent, onFailure } = this.options;
     await transport.start((from, bytes) => {
       const { channel, message } = decodeFrame(bytes);
       try {
@@ -79,36 +121,58 @@ export class RemoteSignerNode {
       send: (to, bytes) => transport.send(to, encodeFrame('signer', bytes)),
       event: (service, event) => {
         if (service !== 'epochs') return onEvent?.(service, event);
-        const output = event as Output | { readonly type: 'oprf'; readonly event: OprfEvent };
-        return output.type === 'oprf' ? onOprf?.(output.event) : onOutput?.(output);
+        const output = event as EpochEvent;
+        if (output.type === 'oprf') return onOprf?.(output.event);
+        this.#inBackground(async () => {
+          const complete = output.type === 'sealed' ? await this.#withBase(output) : output;
+          onOutput?.(complete);
+        });
       },
       failed: (failure) => onFailure?.(failure),
     });
-    return new RemoteSignerNode(options);
   }
 
-  /** Returns the bank's progress and the evidence that it holds. */
-  status(): Promise<Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>> {
-    return this.#epochs({ type: 'status' });
+  /** Returns the bank's progress and the evidence that it holds, once all earlier outputs have been passed on. */
+  async status(): Promise<SignerStatus> {
+    const status = await this.#epochs<SignerStatus>({ type: 'status' });
+    await this.#queue;
+    return status;
   }
 
-  /** Like {@link Node.reconcile}. Over a socket, the records are limited to 256 MiB. */
+  /** The host's copies of bases. They are readable until the node is closed. */
+  get bases(): BaseStore {
+    return this.storedBases;
+  }
+
+  /** Returns the base of an epoch. Returns null if it is not the first unsealed one, or the signer is fetching the base. */
+  async baseOf(epoch: number): Promise<Base | null> {
+    const { next, base } = await this.status();
+    return next.epoch === epoch && base ? this.#inTurn(() => this.#copy(base)) : null;
+  }
+
+  /** Deletes the copies that were stored before the base with this root. The signer prunes its own bases. */
+  pruneBases(before: Uint8Array): void {
+    this.#inBackground(async () => this.bases.pruneBefore(before));
+  }
+
+  /** Like {@link Node.reconcile}. Over a socket, the claims are limited to 256 MiB. */
   async reconcile(
-    dataset: Dataset,
+    records: Dataset | Claims,
     options: Pick<WaitOptions, 'epoch' | 'run' | 'overrideSets'> = {},
   ): Promise<SealedOutput> {
     expectWait(options);
-    this.#expectSchema(dataset);
+    const claims = this.#encode(asClaims(records, this.bases));
     const { epoch = null, run = null, overrideSets = [] } = options;
-    return this.#epochs({ type: 'reconcile', dataset, epoch, run, overrideSets: [...overrideSets] });
+    const request = { type: 'reconcile' as const, claims, epoch, run, overrideSets: [...overrideSets] };
+    const sealed = await this.#epochs<SignerSealedOutput>(request);
+    return this.#inTurn(() => this.#withBase(sealed));
   }
 
   /** Like {@link Node.oprf}. The signer holds the key share, the usage counts and the cached elements. */
   get oprf(): NodeOprf | null {
     return (
       this.options.manifest.oprf && {
-        evaluate: async (dataset) =>
-          this.#epochs({ type: 'oprf-evaluate', dataset: this.#expectSchema(dataset) }),
+        evaluate: async (claims) => this.#epochs({ type: 'oprf-evaluate', claims: this.#encode(claims) }),
         transcript: (keyDigest) => this.#epochs({ type: 'oprf-transcript', keyDigest }),
         status: () => this.#epochs({ type: 'oprf-status' }),
       }
@@ -151,8 +215,9 @@ export class RemoteSignerNode {
    * Waits for the seal of the last epoch that a host requested. Returns null if none was requested since the
    * signer started. A host calls this after reconnecting.
    */
-  latest(): Promise<SealedOutput | null> {
-    return this.#epochs({ type: 'latest' });
+  async latest(): Promise<SealedOutput | null> {
+    const sealed = await this.#epochs<SignerSealedOutput | null>({ type: 'latest' });
+    return sealed && this.#inTurn(() => this.#withBase(sealed));
   }
 
   /** Like {@link Node.signReconfiguration}. The signer's operator must have configured this successor. */
@@ -241,22 +306,46 @@ export class RemoteSignerNode {
     try {
       await this.options.signer.close();
     } finally {
+      await this.#queue;
+      this.storedBases.close();
       await this.options.transport.stop();
     }
   }
 
-  #expectSchema(dataset: Dataset): Dataset {
-    if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(work);
+    this.#queue = done.then(
+      () => {},
+      () => {},
+    );
+    return done;
+  }
+
+  #inBackground(work: () => Promise<void>): void {
+    this.#inTurn(work).catch((error) => this.options.onFailure?.(error));
+  }
+
+  #copy(summary: BaseSummary): Promise<Base | null> {
+    return copyBase(this.bases, summary, (parts) => this.#epochs({ type: 'base-parts', ...parts }));
+  }
+
+  /** Copies the base of a result. If the signer no longer has it, only the seal remains. */
+  async #withBase({ outcome, ...sealed }: SignerSealedOutput): Promise<SealedOutput> {
+    const base = outcome && (await this.#copy(outcome.base));
+    return { ...sealed, outcome: outcome && base && { ...outcome, base } };
+  }
+
+  #encode(claims: Claims): Uint8Array[] {
+    if (!equalBytes(claims.records.schema.digest, this.options.manifest.schema.digest))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'dataset' },
         "the records' schema differs from the manifest's",
       );
-    return dataset;
+    return [...encodeClaims(claims)];
   }
 
-  async #epochs<T>(request: Decoded<ReturnType<typeof epochRequestCodec>>): Promise<T> {
-    const { signer, manifest } = this.options;
-    return (await signer.call('epochs', encode(epochRequestCodec(manifest.schema), request))) as T;
+  async #epochs<T>(request: Decoded<typeof epochRequestCodec>): Promise<T> {
+    return (await this.options.signer.call('epochs', encode(epochRequestCodec, request))) as T;
   }
 
   async #decisions<T>(request: Decoded<typeof decisionRequestCodec>): Promise<T> {

@@ -6,48 +6,40 @@
 import {
   bool,
   bytes,
-  type Codec,
   fixed,
   list,
   nullable,
   oneOf,
   struct,
   text,
+  u8,
   u32,
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import type { Reader, Writer } from '../../crypto/encoding/io.js';
-import { Dataset } from '../../data/records/dataset.js';
-import { decodeRecord } from '../../data/records/record.js';
-import type { Schema } from '../../data/schema/schema.js';
+import type { BaseSummary } from '../../data/base/base.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
 import { type OverrideSet, overrideSetCodec } from '../../protocol/config/override-set.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
+import { type BasePartsRequest, MAX_PARTS } from './base-copy.js';
 
-/** Encodes a dataset as its canonical records. Digests are not sent: the reader computes them. */
-export const datasetCodec = (schema: Schema): Codec<Dataset> => {
-  const record = bytes(1 << 28, 'record');
-  return {
-    write(writer: Writer, { rows, store }) {
-      u53.write(writer, rows.length);
-      for (const row of rows) record.write(writer, store.bytes(row));
-    },
-    read: (reader: Reader) =>
-      Dataset.build(schema, (add) => {
-        for (let left = u53.read(reader); left > 0; left--) add(decodeRecord(schema, record.read(reader)));
-      }),
-  };
+/** A `sealed` output as a signer sends it. It only names the base of its result, which the host then copies. */
+export type SignerSealedOutput = Omit<SealedOutput, 'outcome'> & {
+  readonly outcome: (Omit<Outcome, 'base'> & { readonly base: BaseSummary }) | null;
 };
+
+/** Claims as the segments of `encodeClaims`. Digests are not sent: the signer computes them. */
+const claimsCodec = list(bytes(1 << 28, 'segment'), 1 << 16, 'claims');
 
 /**
  * The requests to the epoch service. None names the consortium, which comes from the signer's configuration.
  */
-export const epochRequestCodec = (schema: Schema) =>
-  union<{
+export const epochRequestCodec = union<{
     status: object;
     reconcile: {
-      readonly dataset: Dataset;
+      readonly claims: Uint8Array[];
       readonly epoch: number | null;
       readonly run: number | null;
       readonly overrideSets: OverrideSet[];
@@ -58,14 +50,15 @@ export const epochRequestCodec = (schema: Schema) =>
     history: { readonly epoch: number };
     cosign: { readonly epoch: number };
     'sign-root': { readonly epoch: number };
-    'oprf-evaluate': { readonly dataset: Dataset };
+    'oprf-evaluate': { readonly claims: Uint8Array[] };
     'oprf-transcript': { readonly keyDigest: Uint8Array };
     'oprf-status': object;
     withdraw: { readonly epoch: number; readonly run: number };
+    'base-parts': BasePartsRequest;
   }>({
     status: struct({}),
     reconcile: struct({
-      dataset: datasetCodec(schema),
+      claims: claimsCodec,
       epoch: nullable(u53),
       run: nullable(u53),
       overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
@@ -76,10 +69,11 @@ export const epochRequestCodec = (schema: Schema) =>
     history: struct({ epoch: u53 }),
     cosign: struct({ epoch: u53 }),
     'sign-root': struct({ epoch: u53 }),
-    'oprf-evaluate': struct({ dataset: datasetCodec(schema) }),
+    'oprf-evaluate': struct({ claims: claimsCodec }),
     'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
     'oprf-status': struct({}),
     withdraw: struct({ epoch: u53, run: u53 }),
+    'base-parts': struct({ root: fixed(32, 'root'), height: u8, indices: list(u32, MAX_PARTS, 'indices') }),
   });
 
 /** The requests to the replica service. */

@@ -20,7 +20,7 @@ import type { Monitor, NodeStatus } from './monitor.js';
 import { PHASES, type ProgressPhase } from './monitor.js';
 import { COUNTS_LOST_ADVICE, describeWait } from './oprf-status.js';
 import { currentPeriodSection, describePeriod, periodsTable } from './periods-panel.js';
-import type { PastEpoch, ResultReader, UnreadableEpoch } from './result-reader.js';
+import { type PastEpoch, type ResultReader, ROW_FILES, type UnreadableEpoch } from './result-reader.js';
 
 /** A snapshot of the operator page. */
 export interface OperatorView {

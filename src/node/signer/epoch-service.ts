@@ -2,18 +2,21 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
+import { baseParts } from '../host/base-copy.js';
 import { Node } from '../host/node.js';
 import { signerError } from '../host/signer.js';
-import { epochRequestCodec } from '../host/signer-requests.js';
+import { epochRequestCodec, type SignerSealedOutput } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import { expectOprf } from '../oprf/host.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
+import { decodeClaims } from '../storage/claims-segments.js';
 import type { SignerService } from './service.js';
 
 /**
@@ -52,6 +55,14 @@ const WORK_OUTPUTS: ReadonlySet<string> = new Set([
   'history-request',
 ]);
 
+/** The number of its latest results whose bases a signer keeps, for a host that is away or slow. */
+const KEPT_BASES = 8;
+
+const forHost = ({ outcome, ...sealed }: SealedOutput): SignerSealedOutput => ({
+  ...sealed,
+  outcome: outcome && { ...outcome, base: outcome.base.summary },
+});
+
 /**
  * Returns the signer service that runs epochs, with the bank's write-ahead log. A signer runs it by default. List
  * it in the module that `concordat signer run --services` names, to give it options or to add other services.
@@ -77,7 +88,13 @@ export function epochService({
       // another consortium of the same banks.
       const firstId = (firstManifest ?? context.manifest).consortiumId;
       if (rules) expectRules(context.manifest.schema, rules);
-      const node = await Node.open({
+      const keptRoots: Uint8Array[] = [];
+      const onSealed = (sealed: SealedOutput): void => {
+        context.emit(forHost(sealed));
+        keptRoots.push(sealed.seal.base.root);
+        if (keptRoots.length >= KEPT_BASES) node.pruneBases(keptRoots.shift()!);
+      };
+      const node: Node = await Node.open({
         ...(rules && { reconcile: reconcileFunctionOf(rules) }),
         ...options,
         ...context,
@@ -91,7 +108,8 @@ export function epochService({
         // A missing log is created empty. If the signer has run before, `resume` then reports a rollback.
         log: context.lost ? 'lost' : 'init',
         onOutput: (output) => {
-          if (!WORK_OUTPUTS.has(output.type)) context.emit(output);
+          if (output.type === 'sealed') onSealed(output);
+          else if (!WORK_OUTPUTS.has(output.type)) context.emit(output);
         },
       });
       try {
@@ -100,16 +118,24 @@ export function epochService({
         await node.close();
         throw error;
       }
-      const codec = epochRequestCodec(context.manifest.schema);
-      let latest: Promise<SealedOutput> | null = null;
+      const claimsIn = (segments: Uint8Array[]): Claims => {
+        const claims = decodeClaims(context.manifest.schema, node.bases, segments);
+        if (claims) return claims;
+        throw signerError({ code: 'SIGNER_REFUSED', what: 'claims' }, 'the claims fit no base of the signer');
+      };
+      let latest: Promise<SignerSealedOutput> | null = null;
       const cosigner = new Cosigner(context.manifest, context.bank, context.secrets, (epoch) =>
         node.history(epoch),
       );
       const call = async (bytes: Uint8Array): Promise<unknown> => {
-        const request = decode(codec, bytes);
+        const request = decode(epochRequestCodec, bytes);
         switch (request.type) {
-          case 'status':
-            return { epoch: node.epoch, next: node.next, abstains: node.abstains, evidence: node.evidence };
+          case 'status': {
+            const { epoch, next, abstains, evidence, base } = node;
+            return { epoch, next, abstains, evidence, base: base?.summary ?? null };
+          }
+          case 'base-parts':
+            return baseParts(node.bases, request);
           case 'latest':
             return latest;
           case 'catch-up':
@@ -123,17 +149,17 @@ export function epochService({
           case 'cosign':
             return cosigner.sign(request.epoch, firstId);
           case 'oprf-evaluate':
-            return expectOprf(node.oprf).evaluate(request.dataset);
+            return expectOprf(node.oprf).evaluate(claimsIn(request.claims));
           case 'oprf-transcript':
             return expectOprf(node.oprf).transcript(request.keyDigest);
           case 'oprf-status':
             return expectOprf(node.oprf).status();
           case 'reconcile': {
-            const { dataset, epoch, run, overrideSets } = request;
+            const { claims, epoch, run, overrideSets } = request;
             const options = { overrideSets, ...(run !== null && { run }), ...(epoch !== null && { epoch }) };
             // A call that is refused as busy must not replace the one that a reconnecting host waits for.
             const isRefused = node.isBusyFor(options);
-            const sealed = node.reconcile(dataset, options);
+            const sealed = node.reconcile(claimsIn(claims), options).then(forHost);
             if (!isRefused) latest = sealed;
             return sealed;
           }

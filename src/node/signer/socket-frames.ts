@@ -9,7 +9,7 @@ export const MAX_REQUEST = 1 << 28;
 /** The maximum length in bytes of a frame from a signer, and of the unread backlog in either direction. */
 export const MAX_RESPONSE = 1 << 30;
 /** The version of the protocol on the socket. */
-export const SOCKET_VERSION = 2;
+export const SOCKET_VERSION = 3;
 
 /** The frames that a host sends. The signer decodes them strictly. */
 export const hostFrameCodec = union<{

@@ -1,0 +1,76 @@
+/**
+ * Copies a base from a signer to its host, which needs it for claims, results and receipts. As between banks, the
+ * hashes of subtrees are compared from the top down, and only the leaves that differ are sent. The host trusts its
+ * signer, so it checks only the root, at the end.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Base, BaseStore, BaseSummary } from '../../data/base/base.js';
+import { DIGEST } from '../../data/records/record-store.js';
+
+/** The number of levels that one request descends. */
+const LEVELS = 4;
+const CHILDREN = 2 ** LEVELS;
+/** The most subtrees or leaves that one request names. */
+export const MAX_PARTS = 1024;
+
+/** A request for parts of a base. */
+export interface BasePartsRequest {
+  readonly root: Uint8Array;
+  /** At height 0 the parts are encoded leaves. Above it, each is the hashes of the 16 subtrees under a node. */
+  readonly height: number;
+  /** The indices of the leaves, or of the nodes at that height. */
+  readonly indices: number[];
+}
+
+/** Answers a request. Returns null if the store lacks the base, or the request names no part of it. */
+export function baseParts(bases: BaseStore, { root, height, indices }: BasePartsRequest): Uint8Array[] | null {
+  const base = bases.get(root);
+  if (!base || height % LEVELS !== 0 || height > 32) return null;
+  if (indices.some((index) => index * 2 ** height >= base.summary.leaves)) return null;
+  return indices.map((index) => (height === 0 ? base.encodedLeaves(index, 1)[0]! : childHashes(base, height, index)));
+}
+
+const childHashes = (base: Base, height: number, index: number): Uint8Array =>
+  base.subtreeHashes(height - LEVELS, index * CHILDREN, CHILDREN);
+
+/**
+ * Returns a base from the store, after copying it there if necessary. Calls must not overlap.
+ * @returns null if the signer no longer has the base
+ */
+export async function copyBase(
+  bases: BaseStore,
+  summary: BaseSummary,
+  request: (parts: BasePartsRequest) => Promise<Uint8Array[] | null>,
+): Promise<Base | null> {
+  const { root } = summary;
+  const held = equalBytes(root, bases.empty.summary.root) ? bases.empty : bases.get(root);
+  if (held) return held;
+  const start = bases.latest;
+  const receiver = bases.receive(summary, start);
+  const copy = async (height: number, nodes: number[]): Promise<boolean> => {
+    for (let from = 0; from < nodes.length; from += MAX_PARTS) {
+      const indices = nodes.slice(from, from + MAX_PARTS);
+      const parts = await request({ root, height, indices });
+      if (!parts) return false;
+      if (height === 0) for (const [i, leaf] of parts.entries()) receiver.add(indices[i]!, [leaf]);
+      else {
+        const differing = indices.flatMap((index, i) => differingChildren(start, height, index, parts[i]!));
+        if (!(await copy(height - LEVELS, differing))) return false;
+      }
+    }
+    return true;
+  };
+  await copy(LEVELS * Math.ceil(Math.log2(summary.leaves) / LEVELS), [0]);
+  return receiver.finish();
+}
+
+/** Returns the indices of the subtrees under a node whose hashes in `base` are not the given ones. */
+function differingChildren(base: Base, height: number, index: number, hashes: Uint8Array): number[] {
+  const own = childHashes(base, height, index);
+  const differing: number[] = [];
+  for (let at = 0; at < hashes.length; at += DIGEST)
+    if (!equalBytes(own.subarray(at, at + DIGEST), hashes.subarray(at, at + DIGEST)))
+      differing.push(index * CHILDREN + at / DIGEST);
+  return differing;
+}
