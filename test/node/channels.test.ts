@@ -120,6 +120,8 @@ it('a host without keys passes only the channel of signers to its signer', async
   const signer = { attach() {}, deliver: vi.fn() };
   await RemoteSignerNode.open({
     manifest: fixture.manifest,
+    directory: '/host',
+    fileSystem: new Disk(),
     signer: signer as unknown as Signer,
     transport,
     onOutput,

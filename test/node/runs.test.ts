@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
+import { claimsOf } from '../../src/data/base/claims.js';
+import { memoryBases } from '../../src/data/base/memory-bases.js';
 import { RunFiles } from '../../src/node/storage/run-files.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
@@ -128,11 +130,12 @@ describe('the files of runs', () => {
   it('return a dataset of several segments', async () => {
     const disk = new Disk();
     const dataset = sampleDataset({}, 50_000);
-    await (await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0')).store(3, 5, dataset, []);
+    const bases = memoryBases(fixture.manifest);
+    await (await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0')).store(3, 5, claimsOf(bases.empty, dataset), []);
     const files = await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0');
     expect(disk.content('/bank/run-0').length).toBeGreaterThan(2 ** 20);
-    expect((await files.load(3, 5))?.size).toBe(dataset.size);
-    expect(await files.load(4, 5)).toBeNull();
+    expect((await files.load(3, 5, bases))?.records.size).toBe(dataset.size);
+    expect(await files.load(4, 5, bases)).toBeNull();
   });
 
   it('return the OPRF outputs with the records under the private profile', async () => {
@@ -140,7 +143,8 @@ describe('the files of runs', () => {
     const { manifest, withOutputs } = under(5n);
     const dataset = withOutputs(datasetsOf(['1111', '2222', '3333'])[0]!);
     const files = await RunFiles.open(new Disk(), '/bank', manifest, manifest.banks[0]!.id);
-    await files.store(0, 1, dataset, []);
-    expect(contents(await files.load(0, 1))).toEqual(contents(dataset));
+    const bases = memoryBases(manifest);
+    await files.store(0, 1, claimsOf(bases.empty, dataset), []);
+    expect(contents((await files.load(0, 1, bases))!.records)).toEqual(contents(dataset));
   });
 });

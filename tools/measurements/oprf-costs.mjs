@@ -14,6 +14,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
+import { claimsOf } from '../../dist/data/base/claims.js';
+import { memoryBases } from '../../dist/data/base/memory-bases.js';
 import { nodeClock } from '../../dist/node/host/clock.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
@@ -114,9 +116,10 @@ async function measure() {
     const before = await snapshot();
     host ??= await openHost(send, onEvent);
     // A node makes the same calls: for the start barrier, and when the epoch begins.
-    const { obtained } = await host.evaluate(dataset);
-    await host.prepare(dataset);
-    await host.withOutputs(dataset);
+    const claims = claimsOf(memoryBases({ schema, oprf: {} }).empty, dataset);
+    const { obtained } = await host.evaluate(claims);
+    await host.prepare(claims);
+    await host.withOutputs(claims);
     const [client, served, wall, sent] = (await snapshot()).map((now, i) => now - before[i]);
     const cells = [client, served / 3, wall, (client + served) / wall].map((each) => each.toFixed(2));
     console.log(`| ${[records, name, obtained, ...cells, sent].join(' | ')} |`);

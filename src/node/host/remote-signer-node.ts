@@ -19,7 +19,7 @@ import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import type { HostedDecision } from '../replication/decision-host.js';
 import type { StoredBases } from '../storage/base-store.js';
 import { asClaims, encodeClaims } from '../storage/claims-segments.js';
-import { nodeFileSystem } from '../storage/file-system.js';
+import { type FileSystem, nodeFileSystem } from '../storage/file-system.js';
 import { fileOperation } from '../storage/log-error.js';
 import { basesPath } from '../storage/store.js';
 import { copyBase } from './base-copy.js';
@@ -44,6 +44,8 @@ export interface RemoteSignerNodeOptions {
   readonly signer: Signer;
   /** The folder for the host's copy of the signer's bases. It is created if missing. */
   readonly directory: string;
+  /** The file system; `nodeFileSystem` by default. */
+  readonly fileSystem?: FileSystem;
   /** The links to the other banks. Every one of them must also run a signer, local or remote. */
   readonly transport: Transport;
   /**
@@ -92,9 +94,9 @@ export class RemoteSignerNode {
    * @throws `LogError`, or whatever the transport throws
    */
   static async open(options: RemoteSignerNodeOptions): Promise<RemoteSignerNode> {
-    const { directory, manifest } = options;
-    await fileOperation(directory, 'mkdir', () => nodeFileSystem.makeDirectory(directory));
-    const bases = nodeFileSystem.openBases(basesPath(directory), manifest);
+    const { directory, manifest, fileSystem = nodeFileSystem } = options;
+    await fileOperation(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
+    const bases = fileSystem.openBases(basesPath(directory), manifest);
     const node = new RemoteSignerNode(options, bases);
     try {
       await node.#connect();

@@ -4,7 +4,7 @@ import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
-import type { Claims } from '../../data/base/claims.js';
+import { type Claims, tableSize } from '../../data/base/claims.js';
 import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
@@ -529,8 +529,7 @@ function areEqualClaims(a: Claims, b: Claims): boolean {
 }
 
 /** Counts the records of a bank's whole table, and its claims. */
-function countsOf({ base, records, removed }: Claims): EpochInfo {
-  const isNew = (row: number): boolean => !base.find(plainKeyDigestAt(records, row));
-  const added = base.summary.rows === 0 ? records.size : records.rows.filter(isNew).length;
-  return { records: base.summary.rows + added - removed.length, claims: records.size + removed.length };
-}
+const countsOf = (claims: Claims): EpochInfo => ({
+  records: tableSize(claims),
+  claims: claims.records.size + claims.removed.length,
+});

@@ -9,8 +9,8 @@ import { setImmediate } from 'node:timers/promises';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { type Result, resultListCodec } from '../../data/outcome/result.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
@@ -67,7 +67,7 @@ export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): s
   jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
 
 /** Returns the reference to the result of an epoch. */
-export function referenceTo({ schema }: Manifest, epoch: number, { base, list }: Result): ResultReference {
+export function referenceTo({ schema }: WireRecordFormat, epoch: number, { base, list }: Result): ResultReference {
   const encoded = Buffer.from(encode(resultListCodec(schema), list));
   return { epoch, base: toHex(base.summary.root), list: encoded.toString('base64') };
 }
@@ -79,12 +79,12 @@ export class StoredResults {
 
   /** @param directory the node's state folder */
   constructor(
-    private readonly manifest: Manifest,
+    private readonly format: WireRecordFormat,
     directory: string,
     firstEpoch: number,
   ) {
     this.#path = basesPath(storeFolder(directory, firstEpoch));
-    this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, manifest, { readOnly: true }) : null;
+    this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }
 
   /**
@@ -93,7 +93,7 @@ export class StoredResults {
    */
   find({ base: root, list }: ResultReference): Result | null {
     const base = this.#bases?.get(fromHex(root));
-    const codec = resultListCodec(this.manifest.schema);
+    const codec = resultListCodec(this.format.schema);
     const bytes = new Uint8Array(Buffer.from(list, 'base64'));
     return base ? { base, list: asInput(LIST_FILE, () => decode(codec, bytes)) } : null;
   }
@@ -119,9 +119,9 @@ export class StoredResults {
  * @param directory the node's state folder, if it is known
  * @throws `INPUT_UNREADABLE`
  */
-export function openResultFolder(folder: string, manifest: Manifest, directory?: string) {
+export function openResultFolder(folder: string, format: WireRecordFormat, directory?: string) {
   const file = readListFile(folder) ?? inputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
-  const results = new StoredResults(manifest, directory ?? resolve(folder, file.directory), file.firstEpoch);
+  const results = new StoredResults(format, directory ?? resolve(folder, file.directory), file.firstEpoch);
   return { file, results };
 }
 

@@ -156,7 +156,7 @@ it.each(['keystores', 'signers'])(
     const epoch = async (number: number) => {
       world.request('ab');
       expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
-      return world.text(`c/results/00000${number}/reconciled.csv`);
+      return world.table('c', number);
     };
     const writeDataset = (bank: string, second: string) =>
       world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
@@ -247,8 +247,9 @@ it.each(['keystores', 'signers'])(
     );
     expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
     expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
+    expect((await run('export --config d/node.json --epoch 1 --out table')).stderr).toBe('');
     expect(
-      (await run('verify d/results/000001/seal.json --result d/results/000001/reconciled.csv')).stdout,
+      (await run('verify table/seal.json --result table/reconciled.csv')).stdout,
     ).toMatch(/Overrides +1 in version 1/);
     const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
     (await ledger.refresh()).adopt(

@@ -115,7 +115,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
     expect(joining.output).toContain(folder.json('north/successors/1.manifest.json').consortiumId);
     nodes.push(start('node --config central/node.json --until 1'));
     await expectDone(nodes);
-    expect(folder.text('central/results/000001/reconciled.csv')).toContain('2,20');
+    expect(folder.text('central/results/000001/changes.csv')).toContain('2,20');
     await expectDone([
       start(
         'verify --manifest central/manifest.json --successors central/successors central/results/000001/seal.json',

@@ -313,7 +313,7 @@ describe('nodes', { timeout }, () => {
         await apart.start(BANKS, { once: true });
         await Promise.all([...apart.nodes.values()].map(({ ended }) => ended));
         await must(`verify --manifest manifest.json ${apart.at('a/results/000000/seal.json')}`);
-        const request = encode(epochRequestCodec(manifest.schema), {
+        const request = encode(epochRequestCodec, {
           type: 'cosign',
           epoch: 7,
         });

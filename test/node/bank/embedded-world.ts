@@ -15,6 +15,21 @@ export const schema = defineSchema({
 
 export const ROWS = [{ k: 1n, v: 'one' }];
 
+/** Reads a stream of rows or changes to its end. */
+async function toArray<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+/** Replaces the streams of a result by arrays. */
+async function readStreams(result: EpochResult) {
+  if (result.state !== 'complete') return result;
+  return { ...result, rows: await toArray(result.rows), changes: await toArray(result.changes) };
+}
+
+type ReadResult = Awaited<ReturnType<typeof readStreams>>;
+
 /** The banks of a {@link World}, each opened with `openBank`. */
 export class EmbeddedWorld extends World {
   readonly banks = new Map<string, BankHandle>();
@@ -50,13 +65,13 @@ export class EmbeddedWorld extends World {
   }
 
   /** Waits for a bank's result of an epoch. */
-  async result(name: string, epoch: number): Promise<EpochResult> {
-    for await (const result of this.bank(name).results({ after: epoch - 1 })) return result;
+  async result(name: string, epoch: number): Promise<ReadResult> {
+    for await (const result of this.bank(name).results({ after: epoch - 1 })) return readStreams(result);
     throw new Error(`${name} closed before epoch ${epoch}`);
   }
 
   /** Has these banks request an epoch, and waits until they all have its result. */
-  async seal(epoch: number, names: Iterable<string> = BANKS): Promise<EpochResult[]> {
+  async seal(epoch: number, names: Iterable<string> = BANKS): Promise<ReadResult[]> {
     await Promise.all([...names].map((name) => this.bank(name).requestEpoch()));
     return Promise.all([...names].map((name) => this.result(name, epoch)));
   }

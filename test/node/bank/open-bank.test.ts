@@ -343,8 +343,8 @@ describe('the results', () => {
     await expect(waiting).rejects.toThrow('enough');
     expect(() => again.results({ after: '1' as never })).toThrow(/after must be the number of an epoch/);
 
-    world.write('a/results/000002/reconciled.csv', 'k,v\n1,two\n');
-    await expect(world.result('a', 2)).rejects.toThrow(/not the result of epoch 2/);
+    world.write('a/results/000002/list.json', world.text('a/results/000001/list.json'));
+    await expect(world.result('a', 2)).rejects.toThrow(/not the sealed ones/);
     world.write('a/results/000001/differences.jsonl', '');
     await expect(world.result('a', 1)).rejects.toThrow(/differences.jsonl: it is truncated/);
   });
@@ -389,7 +389,7 @@ describe('the results', () => {
     expect(about(masked, 'at').sides).toContainEqual({ banks: ['d'], holds: 'other', value: new Date(2000) });
     expect(masked!.explanations).toMatchObject([{ key: { k: 1n }, field: 'at', value: row.at }]);
     for (const name of readdirSync(world.at('d/results/000000')))
-      if (name !== 'reconciled.csv')
+      if (name !== 'changes.csv')
         expect(world.text(`d/results/000000/${name}`)).not.toMatch(/\b(424242|737373)\b/);
   });
 

@@ -17,7 +17,7 @@ import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf } from '../signer/world.js';
 import { systemError } from '../storage/disk.js';
-import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite } from './harness.js';
+import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite , wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -180,7 +180,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
   async 'a dataset waits for a quorum, and says so where servers refuse'(harness) {
     await harness.openAll();
     harness.passes = (_, to) => to < 2;
-    const waiting = harness.hosts[0]!.evaluate(datasetOf(1));
+    const waiting = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(1)));
     same(await harness.within(waiting, 10_000), null, 'inclusion: it gave up while no quorum was there');
     same(harness.eventsOf(0, 'waiting'), [], 'silence: it takes silence for a refusal');
     same(
@@ -191,7 +191,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.remove(1, COUNTS);
     await harness.open(1);
     harness.passes = (_, to) => to < 3;
-    const second = harness.hosts[0]!.evaluate(datasetOf(2));
+    const second = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(2)));
     await harness.pass(20_000);
     same(
       harness.eventsOf(0, 'waiting'),
@@ -265,9 +265,9 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
           output: digest,
         })),
       );
-      await file.withOutputs(datasetOf(0));
+      await file.withOutputs(wholeClaims(datasetOf(0)));
       same(file.cache.missing(today).total, 0, 'waste: an empty export cost the outputs of the dataset');
-      await file.withOutputs(today);
+      await file.withOutputs(wholeClaims(today));
     }
     const file = await opened();
     same(file.cache.size <= 3 * 400 + 1024, true, 'memory: old outputs stay for ever');
@@ -337,11 +337,11 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     const [oprf, old, key] = [hosts[0]!.oprf!, harness.disks[1]!.content(COUNTS), new Uint8Array(32)];
     const transcript = await harness.within(oprf.transcript(key));
     same(verifyOprfTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
-    const evaluating = oprf.evaluate(datasetOf(11));
+    const evaluating = oprf.evaluate(wholeClaims(datasetOf(11)));
     await harness.within(evaluating);
     same(harness.eventsOf(0, 'waiting').at(-1)?.lacking, 3, 'budget: a host got more');
     same(harness.eventsOf(0, 'progress').at(-1)?.done, 19, 'silence: the host hears of no progress');
-    await harness.within(Promise.all([oprf.evaluate(datasetOf(0)), evaluating]));
+    await harness.within(Promise.all([oprf.evaluate(wholeClaims(datasetOf(0))), evaluating]));
     same(
       await endOf(harness.within(oprf.transcript(key.with(0, 1)))),
       'OPRF_UNAVAILABLE',

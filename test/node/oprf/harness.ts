@@ -1,6 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
+import { memoryBases } from '../../../src/data/base/memory-bases.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
@@ -38,6 +40,10 @@ export const datasetOf = (size: number, value = 0n): Dataset =>
   );
 
 /** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
+/** Returns a dataset as claims against the empty base. */
+export const wholeClaims = (dataset: Dataset): Claims =>
+  claimsOf(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
+
 export class OprfHarness {
   consortium = FOUNDED;
   store = 'store';
@@ -156,7 +162,7 @@ export class OprfHarness {
 
   /** Bank 0 requests evaluations. */
   evaluate(dataset: Dataset, milliseconds?: number) {
-    return this.within(this.hosts[0]!.evaluate(dataset), milliseconds);
+    return this.within(this.hosts[0]!.evaluate(wholeClaims(dataset)), milliseconds);
   }
 
   /** What bank 1 would still grant bank 0. */

@@ -196,7 +196,7 @@ describe('nodes under the private profile', () => {
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
       await world.sealed(BANKS, 0);
-      expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
+      expect(world.table('a', 0)).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
       expect(monitorOf('a').status().notReadyReason).toBeNull();
     });
 
@@ -224,7 +224,7 @@ describe('nodes under the private profile', () => {
       for (const bank of BANKS) world.write(`${bank}/data.csv`, full);
       world.request(BANKS);
       await world.sealed(BANKS, 1);
-      expect(world.text('a/results/000001/reconciled.csv')).toBe(full);
+      expect(world.table('a', 1)).toBe(full);
     });
 
     it('alone sit out, follow the seal, and join after the renewal', async () => {
@@ -252,7 +252,7 @@ describe('nodes under the private profile', () => {
     const table = async (epoch: number) => {
       world.request(BANKS);
       await world.sealed(BANKS, epoch);
-      return world.text(`c/results/00000${epoch}/reconciled.csv`);
+      return world.table('c', epoch);
     };
     const breaks = (bank: string, line: string) =>
       concordat(world.path, 'breaks', ...line.split(' '), '--config', `${bank}/node.json`);

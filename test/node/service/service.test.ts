@@ -165,7 +165,7 @@ describe('nodes in service', () => {
     expect(monitor.notReadyReasons).toContain('results not written');
     rmSync(world.at('a/results'));
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
-    expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
+    expect(world.table('a', 0)).toBe('k,v\n1,confidential\n');
     const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !/^run-\d+$/.test(name));
     expect(stored.sort()).toEqual(['history', 'lock', 'log']);
   });
@@ -288,7 +288,7 @@ describe('nodes in service', () => {
     for (const bank of 'abc') exportNow(bank, 'later');
     await world.start('c', { log: 'new' });
     await world.sealed('abc', 0);
-    expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,later\n');
+    expect(world.table('a', 0)).toBe('k,v\n1,later\n');
   });
 
   it('run with keys in signers, one of which is away for a while', async () => {
@@ -315,7 +315,7 @@ describe('nodes in service', () => {
     world.request('ab');
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     await expectReceipt('a', 0);
-    const unsealed = encode(epochRequestCodec(MANIFEST.schema), { type: 'sign-root', epoch: 1 });
+    const unsealed = encode(epochRequestCodec, { type: 'sign-root', epoch: 1 });
     await expect(signers[0]!.call('epochs', unsealed)).rejects.toMatchObject({ code: 'SIGNER_REFUSED' });
     await world.halt();
     for (const stop of stops) await stop();

@@ -43,7 +43,7 @@ async function expectSealed(time: number, balance: string): Promise<void> {
     expect(world.json(`${bank}/results/000000/epoch.json`)).toMatchObject(run);
     expect(world.lines).toContainEqual(expect.objectContaining({ bank, msg: 'epoch sealed', ...run }));
   }
-  expect(world.text('a/results/000000/reconciled.csv')).toBe(`k,v\n1,${balance}\n`);
+  expect(world.table('a', 0)).toBe(`k,v\n1,${balance}\n`);
   expect(world.text('a/results/000000/breaks.csv').trim().split('\n')).toHaveLength(1);
 }
 

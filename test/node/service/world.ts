@@ -4,12 +4,14 @@ import { vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
+import { resultRows } from '../../../src/data/outcome/result.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
+import { openResultFolder } from '../../../src/node/service/stored-result.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
@@ -22,8 +24,9 @@ import {
   signManifest,
 } from '../../../src/protocol/config/setup.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import { reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 
@@ -173,6 +176,17 @@ export class World extends Folder {
     if (new Set(folders.map((folder) => this.json(`${folder}/seal.json`).resultRoot)).size !== 1)
       throw new Error('roots differ');
     return folders.map((folder) => this.json(`${folder}/epoch.json`).state!);
+  }
+
+  /** Returns the text of a bank's whole table in an epoch, from its store. */
+  table(bank: string, epoch: number): string {
+    const manifest = readManifest(this.json(`${bank}/manifest.json`), suite);
+    const { file, results } = openResultFolder(this.at(epochFolder(`${bank}/results`, epoch)), manifest);
+    try {
+      return [...reconciledCsv(manifest.schema, resultRows(results.get(file.result)))].join('');
+    } finally {
+      results.close();
+    }
   }
 
   /** Without waiting for an epoch. */

@@ -293,7 +293,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
           signature,
         );
       // The host names the id that it wants signed: as a member of the request, and as bytes after it.
-      const codec = epochRequestCodec(manifest.schema);
+      const codec = epochRequestCodec;
       const request = { type: 'cosign', epoch: 0, founding: other.consortiumId } as const;
       for (const extra of [[], [other.consortiumId]]) {
         const answer = await world.signers[0]!.call(

@@ -108,6 +108,7 @@ export class World {
     };
     this.hosts[from] = await RemoteSignerNode.open({
       manifest: this.fixture.manifest,
+      directory: this.folder.at(`host-${from}`),
       signer,
       transport: { start, send, stop: () => {} },
       onOutput: (output) => this.outputs[from]!.push(output),

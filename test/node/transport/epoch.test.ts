@@ -33,7 +33,7 @@ it.each([
     });
     nodes.push(
       await (signer
-        ? RemoteSignerNode.open({ manifest, signer, transport })
+        ? RemoteSignerNode.open({ manifest, signer, transport, directory: join(folder, `host-${bank}`) })
         : Node.open({ ...own, transport, log: 'new' })),
     );
     peers[bank] = transport.status().listening!;
