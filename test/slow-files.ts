@@ -58,6 +58,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/model/barrier.test.ts',
   'test/node/service/oprf.test.ts',
   'test/node/bank/open-bank.test.ts',
+  'test/node/bank/incremental.test.ts',
   'test/node/bank/custom-transport.test.ts',
   'test/node/setup/save-oprf-share.test.ts',
   'test/node/bank/mixed-hosts.test.ts',

@@ -249,6 +249,27 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
   },
 
+  async 'the cache holds only claims, and a whole table is recalled from its archive'(harness) {
+    const { fileSystem: fs, oprf: options, manifest, secrets } = harness.machine(0);
+    const party = { manifest, secrets, bank: 0, identity: suite.identity };
+    const opened = async () => {
+      const file = new OprfElementFile({ fs, options, party, name: 'a', emit: () => {} });
+      return file.open().then(() => file);
+    };
+    const whole = wholeClaims(datasetOf(17_000));
+    const file = await opened();
+    const digests = split32(file.cache.missing(whole.records).digests);
+    await file.add(digests.map((digest) => ({ digest, oprfElement: digest, output: digest })));
+    const summary = { ...whole.base.summary, rows: whole.records.size };
+    await file.withOutputs({ ...wholeClaims(datasetOf(1)), base: { ...whole.base, summary } });
+    const restarted = await opened();
+    same(restarted.cache.size < digests.length / 2, true, 'memory: the cache grows with the table');
+    await restarted.recall(whole);
+    await restarted.withOutputs(whole);
+    same((await opened()).cache.missing(whole.records).total, 0, 'waste: a new manifest costs a whole table');
+    same(await fs.exists(`${ELEMENTS}-0`), false, 'memory: the archive stays');
+  },
+
   async 'the cache is bounded, and outlives an empty export'(harness) {
     const { fileSystem: fs, oprf: options, manifest, secrets } = harness.machine(0);
     const party = { manifest, secrets, bank: 0, identity: suite.identity };

@@ -39,11 +39,11 @@ export const datasetOf = (size: number, value = 0n): Dataset =>
     Array.from({ length: size }, (_, k) => [BigInt(k), value]),
   );
 
-/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
 /** Returns a dataset as claims against the empty base. */
 export const wholeClaims = (dataset: Dataset): Claims =>
   claimsOf(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
 
+/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
 export class OprfHarness {
   consortium = FOUNDED;
   store = 'store';
