@@ -3,7 +3,7 @@ import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { claimsOf } from '../../src/data/base/claims.js';
-import { memoryBases } from '../../src/data/base/memory-bases.js';
+import { memoryBases } from '../../src/data/base/base-store.js';
 import { RunFiles } from '../../src/node/storage/run-files.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';

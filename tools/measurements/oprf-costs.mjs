@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { claimsOf } from '../../dist/data/base/claims.js';
-import { memoryBases } from '../../dist/data/base/memory-bases.js';
+import { memoryBases } from '../../dist/data/base/base-store.js';
 import { nodeClock } from '../../dist/node/host/clock.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';

@@ -5,7 +5,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Base, BaseStore, BaseSummary } from '../../data/base/base.js';
+import type { Base, BaseReceiver, BaseStore, BaseSummary } from '../../data/base/base.js';
 import { DIGEST } from '../../data/records/record-store.js';
 
 /** The number of levels that one request descends. */
@@ -53,7 +53,7 @@ export async function copyBase(
       const indices = nodes.slice(from, from + MAX_PARTS);
       const parts = await request({ root, height, indices });
       if (!parts) return false;
-      if (height === 0) for (const [i, leaf] of parts.entries()) receiver.add(indices[i]!, [leaf]);
+      if (height === 0) addLeaves(receiver, indices, parts);
       else {
         const differing = indices.flatMap((index, i) => differingChildren(start, height, index, parts[i]!));
         if (!(await copy(height - LEVELS, differing))) return false;
@@ -63,6 +63,15 @@ export async function copyBase(
   };
   await copy(LEVELS * Math.ceil(Math.log2(summary.leaves) / LEVELS), [0]);
   return receiver.finish();
+}
+
+/** Passes each run of consecutive leaves to the receiver in one call. */
+function addLeaves(receiver: BaseReceiver, numbers: readonly number[], leaves: readonly Uint8Array[]): void {
+  for (let start = 0, end = 1; start < numbers.length; end++) {
+    if (numbers[end] === numbers[end - 1]! + 1) continue;
+    receiver.add(numbers[start]!, leaves.slice(start, end));
+    start = end;
+  }
 }
 
 /** Returns the indices of the subtrees under a node whose hashes in `base` are not the given ones. */
