@@ -24,7 +24,7 @@ import type { Effects, Output, SealedOutput } from '../../protocol/wire/effects.
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
-import type { StoredBases } from '../storage/base-file.js';
+import type { StoredBases } from '../storage/base-store.js';
 import { asClaims } from '../storage/claims-segments.js';
 import { DurableEffects } from '../storage/durable-effects.js';
 import { nodeFileSystem } from '../storage/file-system.js';

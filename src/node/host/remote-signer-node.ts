@@ -17,7 +17,7 @@ import type { ScanOptions } from '../../replication/operations/state-machine.js'
 import type { StateItem } from '../../replication/state/node.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import type { HostedDecision } from '../replication/decision-host.js';
-import type { StoredBases } from '../storage/base-file.js';
+import type { StoredBases } from '../storage/base-store.js';
 import { asClaims, encodeClaims } from '../storage/claims-segments.js';
 import { type FileSystem, nodeFileSystem } from '../storage/file-system.js';
 import { fileOperation } from '../storage/log-error.js';

@@ -13,7 +13,7 @@ import { type OutputFiles, replaceDirectory, replaceFile, temporaryBeside } from
 import { epochFolder, epochFolders } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
-import { removeBaseStore } from '../storage/base-file.js';
+import { removeBaseStore } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
 import { type NodeConfig, storeFolder } from './config.js';
 import { DIFFERENCES_FILE, differencesJsonl } from './differences-file.js';

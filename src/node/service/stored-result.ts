@@ -15,7 +15,7 @@ import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
-import { openBaseStore, type StoredBases } from '../storage/base-file.js';
+import { openBaseStore, type StoredBases } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
 import { bankError } from './bank-error.js';
 import { storeFolder } from './config.js';

@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { openBaseStore, type StoredBases } from './base-file.js';
+import { openBaseStore, type StoredBases } from './base-store.js';
 
 /** A file that is open for reading and writing. */
 export interface OpenFile {

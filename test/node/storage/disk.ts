@@ -1,6 +1,6 @@
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { WireRecordFormat } from '../../../src/data/oprf/wire-record.js';
-import type { StoredBases } from '../../../src/node/storage/base-file.js';
+import type { StoredBases } from '../../../src/node/storage/base-store.js';
 import type { FileSystem, OpenFile } from '../../../src/node/storage/file-system.js';
 
 /** What a test wants to go wrong: called before each operation, it may throw, or say how many bytes are written. */
