@@ -7,7 +7,6 @@ import type { Transport } from '../../src/node/host/transport.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { consortium, type Fixture } from '../protocol/fixtures/network.js';
 import { Disk } from './storage/disk.js';
-import { Disk } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

@@ -37,6 +37,8 @@ const stateCodec = struct<BaseState>({
   suspended: list(varint, MAX_LEAVES),
 });
 
+/** The number of bytes of received leaves that are staged in one transaction. */
+const STAGED_BYTES = 2 ** 20;
 /** The received leaves of one block, with null for those that the starting base supplies. */
 const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
 
@@ -93,9 +95,28 @@ export class PagedBaseStore implements BaseStore {
       if (this.#receiver !== receiver) throw new Error('This receiver of a base has ended.');
       return write();
     };
+    // Scattered leaves come one by one, and each transaction waits for the disk, so they are staged together.
+    const runs: { readonly from: number; readonly leaves: readonly Uint8Array[] }[] = [];
+    let bytes = 0;
+    const stage = (): void => {
+      pages.transaction(() => {
+        for (const { from, leaves } of runs) this.#stage(from, leaves);
+      });
+      runs.length = 0;
+      bytes = 0;
+    };
     const receiver: BaseReceiver = {
-      add: (from, leaves) => whileCurrent(() => pages.transaction(() => this.#stage(from, leaves))),
-      finish: () => whileCurrent(() => this.#finishReceiving(summary, parent)),
+      add: (from, leaves) =>
+        whileCurrent(() => {
+          runs.push({ from, leaves });
+          for (const leaf of leaves) bytes += leaf.length;
+          if (bytes >= STAGED_BYTES) stage();
+        }),
+      finish: () =>
+        whileCurrent(() => {
+          stage();
+          return this.#finishReceiving(summary, parent);
+        }),
     };
     pages.transaction(() => pages.clear(STAGING));
     this.#receiver = receiver;

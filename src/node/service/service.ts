@@ -23,6 +23,7 @@ import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
+import { isDiskFailure } from '../storage/base-store.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { readConfig } from './config.js';
@@ -196,7 +197,7 @@ export class NodeService {
       } catch (error) {
         const fields = errorFields(error);
         if (this.#stopAt !== null && /_CLOSED$/.test(fields.code)) break;
-        if (!TRANSIENT_ERRORS.test(fields.code)) throw error;
+        if (!TRANSIENT_ERRORS.test(fields.code) && !isDiskFailure(error)) throw error;
         this.#failure = fields.reason;
         this.log.alert('error', 'out of service', fields);
         this.options.onError?.(error);

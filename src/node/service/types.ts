@@ -2,6 +2,7 @@ import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
+import type { Node } from '../host/node.js';
 import type { NodeOptions } from '../host/node-options.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
@@ -48,8 +49,10 @@ export type LinksFor = (
 export interface ConnectedBank
   extends Pick<
     RemoteSignerNode,
-    'status' | 'reconcile' | 'withdraw' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
+    'reconcile' | 'withdraw' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
   > {
+  /** Returns the bank's progress and the evidence that it holds. */
+  status(): Promise<Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>>;
   /** The bases that this process holds. */
   readonly bases: BaseStore;
   /** Returns the base of an epoch, or null if it is not the first unsealed one or the base is being fetched. */

@@ -3,7 +3,7 @@
  * transaction, and lets other processes read while the node writes. The file is not mapped into memory.
  */
 
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -150,6 +150,18 @@ function prepareFile(database: Database, { schema, oprf }: WireRecordFormat, rea
   return true;
 }
 
+/** Deletes a file of bases that no process writes, with the files beside it. */
+export function removeBaseStore(path: string): void {
+  for (const suffix of ['', '-wal', '-shm']) rmSync(path + suffix, { force: true });
+}
+
+/** Returns whether an error, or one of its causes, is SQLite's `SQLITE_IOERR` or `SQLITE_FULL`. */
+export function isDiskFailure(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { errcode = 0 } = error as { errcode?: number };
+  return [10, 13].includes(errcode & 0xff) || isDiskFailure(error.cause);
+}
+
 /**
  * Opens a file of bases, and creates it unless `readOnly` is set. Its folder must exist. One process may write, and
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
@@ -169,8 +181,10 @@ export function openBaseStore(
     const open = database;
     database = null;
     try {
-      // The optional package really closes the file only when its statements are collected. This empties the log now.
+      // The optional package really closes the file only when its statements are collected. This empties the log and
+      // the cache now.
       if (!readOnly) open?.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+      open?.exec('PRAGMA shrink_memory');
     } catch {
       // Nothing is lost: the log stays, and is read when the file is next opened.
     }

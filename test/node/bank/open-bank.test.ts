@@ -380,7 +380,7 @@ describe('the results', () => {
 
     expect(masked).toMatchObject({ isRedacted: true, rows: [row] });
     expect(unmasked).toMatchObject({ isRedacted: false, rows: [row] });
-    const about = (result: EpochResult | undefined, name: string) =>
+    const about = (result: Pick<EpochResult, 'breaks'> | undefined, name: string) =>
       result!.breaks!.find(({ field }) => field === name)!;
     expect(about(unmasked, 'pin').agreed).toBe(424242n);
     expect(about(unmasked, 'pin').sides).toContainEqual({ banks: ['c'], holds: 'other', value: 737373n });

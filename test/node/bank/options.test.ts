@@ -116,7 +116,7 @@ describe('the types', () => {
       for await (const { state, rows } of bank.results()) {
         // @ts-expect-error the bank may have only the seal
         rows.length;
-        if (state === 'complete') expectTypeOf(rows).toEqualTypeOf<{ k: bigint; v: string }[]>();
+        if (state === 'complete') expectTypeOf(rows).toEqualTypeOf<AsyncIterable<{ k: bigint; v: string }>>();
       }
     };
     expectTypeOf(use).toBeFunction();

@@ -27,6 +27,7 @@ import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { concordat } from '../../cli/built.js';
+import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
 /** Counts the banks that a barrier sees in one of these stages of the first epoch. */
@@ -104,9 +105,9 @@ describe('nodes under the private profile', () => {
       waits.results.some(({ value }) => value),
     );
     const { evaluate } = OprfHost.prototype;
-    vi.spyOn(OprfHost.prototype, 'evaluate').mockImplementation(async function (this: OprfHost, dataset) {
-      await (dataset.size > 1 ? decided : known);
-      return evaluate.call(this, dataset);
+    vi.spyOn(OprfHost.prototype, 'evaluate').mockImplementation(async function (this: OprfHost, claims) {
+      await (claims.records.size > 1 ? decided : known);
+      return evaluate.call(this, claims);
     });
     world.request(BANKS);
     expect(await decided).toBe(false);
@@ -281,7 +282,7 @@ describe('nodes under the private profile', () => {
   it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {
     const evaluate = vi.fn(() => new Promise(() => {}));
     const oprf = { evaluate, status: async () => ({ isFirst: false, usage: [] }) } as unknown as NodeOprf;
-    const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
+    const read = async () => ({ claims: wholeClaims(Dataset.fromRecords(manifest.schema, [])), isCurrent: () => true });
     for (const [times, each] of [tracker(), tracker('always')].entries()) {
       await each.poll(oprf);
       await each.prefetch(oprf, 1, read);

@@ -122,6 +122,7 @@ describe('a node that is flooded', () => {
     await store.close();
     let [reading, most] = [0, 0];
     const slow: FileSystem = {
+      openBases: (path, format) => disk.openBases(path, format),
       makeDirectory: () => disk.makeDirectory(),
       exists: (path) => disk.exists(path),
       rename: (from, to) => disk.rename(from, to),
