@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
+import { memoryBases } from '../../src/data/base/base-store.js';
+import { claimsOf } from '../../src/data/base/claims.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
-import { claimsOf } from '../../src/data/base/claims.js';
-import { memoryBases } from '../../src/data/base/base-store.js';
 import { RunFiles } from '../../src/node/storage/run-files.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
@@ -131,7 +131,12 @@ describe('the files of runs', () => {
     const disk = new Disk();
     const dataset = sampleDataset({}, 50_000);
     const bases = memoryBases(fixture.manifest);
-    await (await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0')).store(3, 5, claimsOf(bases.empty, dataset), []);
+    await (await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0')).store(
+      3,
+      5,
+      claimsOf(bases.empty, dataset),
+      [],
+    );
     const files = await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0');
     expect(disk.content('/bank/run-0').length).toBeGreaterThan(2 ** 20);
     expect((await files.load(3, 5, bases))?.records.size).toBe(dataset.size);

@@ -6,6 +6,7 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
+import { LIST_FILE, openResultFolder } from '../../node/service/stored-result.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import {
@@ -37,7 +38,7 @@ export function define(command: Command): void {
   command
     .argument(
       '[folder]',
-      'the output of reconcile, a party’s folder from match, or a node’s folder of one epoch or period',
+      'the output of reconcile or export, a party’s folder from match, or a node’s folder of one epoch or period',
       'out',
     )
     .option('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated)
@@ -100,7 +101,14 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   expectNoInput(
     dirname(out),
     [basename(out)],
-    [manifestFile, sealFile, join(folder, 'reconciled.csv'), treeFile, ...signerFiles],
+    [
+      manifestFile,
+      sealFile,
+      join(folder, 'reconciled.csv'),
+      treeFile,
+      join(folder, LIST_FILE),
+      ...signerFiles,
+    ],
   );
   const sealJson = readJson(sealFile);
   const manifestJson = readJson(manifestFile);
@@ -109,12 +117,22 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   if (manifest.schema.matching) usageError('--key: these parties match rows and have no table; give --match');
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
-  const result = readTree(manifest, seal, treeFile, memoryBases(manifest));
-  const issuer = asVerification(
-    folder,
-    () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
-  );
-  const receipt = await receiptFor(issuer, flags, flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined);
+  const transcript = flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined;
+  // A node's folder refers to its store, whereas any other has the whole tree.
+  const stored = existsSync(join(folder, LIST_FILE)) ? openResultFolder(folder, manifest) : null;
+  let receipt: ReceiptDocument;
+  try {
+    const result = stored
+      ? stored.results.get(stored.file.result)
+      : readTree(manifest, seal, treeFile, memoryBases(manifest));
+    const issuer = asVerification(
+      folder,
+      () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
+    );
+    receipt = await receiptFor(issuer, flags, transcript);
+  } finally {
+    stored?.results.close();
+  }
   const { json } = describeReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
   const shows = {

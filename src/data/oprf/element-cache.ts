@@ -177,7 +177,8 @@ export class OprfElementCache {
     );
     this.#table.reserve(rows);
     for (let row = 0; row < rows; row++)
-      if (!wanted || wanted.find(digests!, DIGEST * row) >= 0) this.#table.add(digests!, elements!, outputs!, row);
+      if (!wanted || wanted.find(digests!, DIGEST * row) >= 0)
+        this.#table.add(digests!, elements!, outputs!, row);
   }
 
   /**

@@ -24,11 +24,16 @@ export interface BasePartsRequest {
 }
 
 /** Answers a request. Returns null if the store lacks the base, or the request names no part of it. */
-export function baseParts(bases: BaseStore, { root, height, indices }: BasePartsRequest): Uint8Array[] | null {
+export function baseParts(
+  bases: BaseStore,
+  { root, height, indices }: BasePartsRequest,
+): Uint8Array[] | null {
   const base = bases.get(root);
   if (!base || height % LEVELS !== 0 || height > 32) return null;
   if (indices.some((index) => index * 2 ** height >= base.summary.leaves)) return null;
-  return indices.map((index) => (height === 0 ? base.encodedLeaves(index, 1)[0]! : childHashes(base, height, index)));
+  return indices.map((index) =>
+    height === 0 ? base.encodedLeaves(index, 1)[0]! : childHashes(base, height, index),
+  );
 }
 
 const childHashes = (base: Base, height: number, index: number): Uint8Array =>

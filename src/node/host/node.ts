@@ -454,7 +454,9 @@ export class Node {
     const claims = await this.store.runs.load(epoch, run, this.bases);
     if (!claims)
       emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
-    this.#enqueue({ input: { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) } });
+    this.#enqueue({
+      input: { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) },
+    });
   }
 
   /**

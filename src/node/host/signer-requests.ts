@@ -37,44 +37,44 @@ const claimsCodec = list(bytes(1 << 28, 'segment'), 1 << 16, 'claims');
  * The requests to the epoch service. None names the consortium, which comes from the signer's configuration.
  */
 export const epochRequestCodec = union<{
-    status: object;
-    reconcile: {
-      readonly claims: Uint8Array[];
-      readonly epoch: number | null;
-      readonly run: number | null;
-      readonly overrideSets: OverrideSet[];
-    };
-    latest: object;
-    succeed: { readonly successor: Uint8Array; readonly epoch: number };
-    'catch-up': object;
-    history: { readonly epoch: number };
-    cosign: { readonly epoch: number };
-    'sign-root': { readonly epoch: number };
-    'oprf-evaluate': { readonly claims: Uint8Array[] };
-    'oprf-transcript': { readonly keyDigest: Uint8Array };
-    'oprf-status': object;
-    withdraw: { readonly epoch: number; readonly run: number };
-    'base-parts': BasePartsRequest;
-  }>({
-    status: struct({}),
-    reconcile: struct({
-      claims: claimsCodec,
-      epoch: nullable(u53),
-      run: nullable(u53),
-      overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
-    }),
-    latest: struct({}),
-    succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
-    'catch-up': struct({}),
-    history: struct({ epoch: u53 }),
-    cosign: struct({ epoch: u53 }),
-    'sign-root': struct({ epoch: u53 }),
-    'oprf-evaluate': struct({ claims: claimsCodec }),
-    'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
-    'oprf-status': struct({}),
-    withdraw: struct({ epoch: u53, run: u53 }),
-    'base-parts': struct({ root: fixed(32, 'root'), height: u8, indices: list(u32, MAX_PARTS, 'indices') }),
-  });
+  status: object;
+  reconcile: {
+    readonly claims: Uint8Array[];
+    readonly epoch: number | null;
+    readonly run: number | null;
+    readonly overrideSets: OverrideSet[];
+  };
+  latest: object;
+  succeed: { readonly successor: Uint8Array; readonly epoch: number };
+  'catch-up': object;
+  history: { readonly epoch: number };
+  cosign: { readonly epoch: number };
+  'sign-root': { readonly epoch: number };
+  'oprf-evaluate': { readonly claims: Uint8Array[] };
+  'oprf-transcript': { readonly keyDigest: Uint8Array };
+  'oprf-status': object;
+  withdraw: { readonly epoch: number; readonly run: number };
+  'base-parts': BasePartsRequest;
+}>({
+  status: struct({}),
+  reconcile: struct({
+    claims: claimsCodec,
+    epoch: nullable(u53),
+    run: nullable(u53),
+    overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
+  }),
+  latest: struct({}),
+  succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
+  'catch-up': struct({}),
+  history: struct({ epoch: u53 }),
+  cosign: struct({ epoch: u53 }),
+  'sign-root': struct({ epoch: u53 }),
+  'oprf-evaluate': struct({ claims: claimsCodec }),
+  'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
+  'oprf-status': struct({}),
+  withdraw: struct({ epoch: u53, run: u53 }),
+  'base-parts': struct({ root: fixed(32, 'root'), height: u8, indices: list(u32, MAX_PARTS, 'indices') }),
+});
 
 /** The requests to the replica service. */
 export const replicaRequestCodec = union<{

@@ -180,7 +180,9 @@ export function operatorRoutes(
     if (!(isMatching(schema) ? periodFiles(schema) : RESULT_FILES).includes(name))
       return json(404, { error: 'nothing is here' });
     if (ROW_FILES.includes(name) && hasSensitive(schema))
-      return json(403, { error: 'the table has sensitive fields, so it is not served: use concordat export' });
+      return json(403, {
+        error: 'the table has sensitive fields, so it is not served: use concordat export',
+      });
     if (wantsTicket) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
     return name === TABLE_FILE && options.table
       ? wholeTable(options.table, Number(epoch))

@@ -77,7 +77,8 @@ export class OprfElementFile {
     const { fs, emit } = this.context;
     const path = this.#path;
     const identity = this.#identity;
-    while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives)))) this.#archives++;
+    while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives))))
+      this.#archives++;
     const found = await openOptionalFile(fs, path, identity, (record) => this.#apply(decode(codec, record)));
     if (found === 'other-key') await this.#removeArchives();
     this.#file =

@@ -330,10 +330,7 @@ async function oprfOptionsOf(
  * @throws `INPUT_UNREADABLE`
  */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
-  return (
-    readProgress(directory).published > chain.epoch ||
-    new RecordsFile(directory, manifest).exists
-  );
+  return readProgress(directory).published > chain.epoch || new RecordsFile(directory, manifest).exists;
 }
 
 /**

@@ -27,7 +27,10 @@ const ID_BYTES = 32;
 
 /** Reports a damaged file of the start barrier. */
 export const throwDamagedState = (file: string): never =>
-  inputError(file, 'it is truncated or damaged; remove it. At worst this bank is left out of the current run');
+  inputError(
+    file,
+    'it is truncated or damaged; remove it. At worst this bank is left out of the current run',
+  );
 
 /** Reads and writes the file under one manifest. A file of another manifest counts as missing. */
 export class RecordsFile {

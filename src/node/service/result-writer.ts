@@ -199,7 +199,10 @@ export class ResultWriter {
         { previous: earlierRows, unmaskedBreaks, advice: true },
       );
       files.set(DIFFERENCES_FILE, differencesJsonl(manifest.schema, outcome, unmaskedBreaks));
-      files.set(LIST_FILE, listJson(epochFolder(results, epoch), { directory, firstEpoch, result, previous }));
+      files.set(
+        LIST_FILE,
+        listJson(epochFolder(results, epoch), { directory, firstEpoch, result, previous }),
+      );
       write(files, { changesSince: previous?.epoch ?? null });
       this.#latest = { firstEpoch, result };
     } finally {

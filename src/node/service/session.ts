@@ -150,7 +150,8 @@ export class Session {
   get notReadyReason(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
-    if (!this.#base && !this.barrier.isCatchingUp) return 'it is fetching the sealed table from the other banks';
+    if (!this.#base && !this.barrier.isCatchingUp)
+      return 'it is fetching the sealed table from the other banks';
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
@@ -402,7 +403,12 @@ export class Session {
     this.#stored ??= { epoch, run, claims: this.#recordsFile.readClaims(connected.bases) };
     const { claims, info = countsOf(claims) } = this.#stored;
     this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? performance.now() };
-    log.write('info', 'epoch begun', { epoch, records: info.records, claims: info.claims, ...runFields(run) });
+    log.write('info', 'epoch begun', {
+      epoch,
+      records: info.records,
+      claims: info.claims,
+      ...runFields(run),
+    });
     // The seal arrives as an output, even if a remote signer began the epoch for an earlier process.
     connected.reconcile(claims, { epoch, run }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))

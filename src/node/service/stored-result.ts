@@ -67,7 +67,11 @@ export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): s
   jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
 
 /** Returns the reference to the result of an epoch. */
-export function referenceTo({ schema }: WireRecordFormat, epoch: number, { base, list }: Result): ResultReference {
+export function referenceTo(
+  { schema }: WireRecordFormat,
+  epoch: number,
+  { base, list }: Result,
+): ResultReference {
   const encoded = Buffer.from(encode(resultListCodec(schema), list));
   return { epoch, base: toHex(base.summary.root), list: encoded.toString('base64') };
 }

@@ -115,7 +115,11 @@ export class ClaimsDecoder {
  * Decodes the segments of claims without OPRF outputs. Returns null as {@link ClaimsDecoder.end} does.
  * @throws as {@link ClaimsDecoder.add} does
  */
-export function decodeClaims(schema: Schema, bases: BaseStore, segments: Iterable<Uint8Array>): Claims | null {
+export function decodeClaims(
+  schema: Schema,
+  bases: BaseStore,
+  segments: Iterable<Uint8Array>,
+): Claims | null {
   const decoder = new ClaimsDecoder(schema, bases);
   for (const segment of segments) decoder.add(segment);
   return decoder.end();

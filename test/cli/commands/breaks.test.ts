@@ -248,9 +248,9 @@ it.each(['keystores', 'signers'])(
     expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
     expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
     expect((await run('export --config d/node.json --epoch 1 --out table')).stderr).toBe('');
-    expect(
-      (await run('verify table/seal.json --result table/reconciled.csv')).stdout,
-    ).toMatch(/Overrides +1 in version 1/);
+    expect((await run('verify table/seal.json --result table/reconciled.csv')).stdout).toMatch(
+      /Overrides +1 in version 1/,
+    );
     const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
     (await ledger.refresh()).adopt(
       signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),

@@ -69,7 +69,11 @@ async function expectTwoEpochs(): Promise<void> {
     expect([result.changesSince, result.rows!.length, result.changes!.length]).toEqual([0, SIZE, 3]);
     expect(result.changes).toContainEqual({ before: { k: 1n, v: 'old' }, after: { k: 1n, v: 'new' } });
   }
-  expect(world.json('a/results/000001/epoch.json')).toMatchObject({ records: SIZE, claims: 3, changesSince: 0 });
+  expect(world.json('a/results/000001/epoch.json')).toMatchObject({
+    records: SIZE,
+    claims: 3,
+    changesSince: 0,
+  });
   expect(world.text('a/results/000001/changes.csv')).toBe(
     `change,k,v\nchanged,1,new\nremoved,2,old\nadded,${SIZE},more\n`,
   );
@@ -149,7 +153,10 @@ describe('an epoch after the first', () => {
       await until(() => world.bank('d').status().linked.length === 3);
       table.set(epoch, 'new');
       const result = (await world.seal(epoch))[3]!;
-      expect(world.json(`d/results/00000${epoch}/epoch.json`)).toMatchObject({ state: 'complete', claims: 1 });
+      expect(world.json(`d/results/00000${epoch}/epoch.json`)).toMatchObject({
+        state: 'complete',
+        claims: 1,
+      });
       expect(world.table('d', epoch)).toBe(tableText());
       return [result.changesSince, result.changes!.length];
     };

@@ -17,7 +17,7 @@ import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf } from '../signer/world.js';
 import { systemError } from '../storage/disk.js';
-import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite , wholeClaims } from './harness.js';
+import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))

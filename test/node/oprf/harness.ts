@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
+import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';

@@ -282,7 +282,10 @@ describe('nodes under the private profile', () => {
   it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {
     const evaluate = vi.fn(() => new Promise(() => {}));
     const oprf = { evaluate, status: async () => ({ isFirst: false, usage: [] }) } as unknown as NodeOprf;
-    const read = async () => ({ claims: wholeClaims(Dataset.fromRecords(manifest.schema, [])), isCurrent: () => true });
+    const read = async () => ({
+      claims: wholeClaims(Dataset.fromRecords(manifest.schema, [])),
+      isCurrent: () => true,
+    });
     for (const [times, each] of [tracker(), tracker('always')].entries()) {
       await each.poll(oprf);
       await each.prefetch(oprf, 1, read);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
+import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { decodeClaims, encodeClaims } from '../../../src/node/storage/claims-segments.js';
