@@ -145,6 +145,11 @@ describe('an epoch after the first', () => {
     await world.open(BANKS, { records });
     await world.seal(0);
     const oldest = readListFile(world.at('a/results/000000'))!.result;
+    const restartOthers = async (gatherMs: number) => {
+      await Promise.all([...'abc'].map((bank) => world.bank(bank).close({ force: true })));
+      for (const bank of 'abc') world.alter(`${bank}/node.json`, { epochs: { gatherMs } });
+      await world.open('abc', { records });
+    };
     const rejoin = async (epoch: number) => {
       const from = world.lines.length;
       await world.open('d', { records });
@@ -163,7 +168,9 @@ describe('an epoch after the first', () => {
 
     await world.bank('d').close({ force: true });
     table.set(1, 'new');
+    await restartOthers(1);
     await world.seal(1, 'abc');
+    await restartOthers(120_000);
     expect(await rejoin(2)).toEqual([0, 2]);
 
     await world.bank('d').close({ force: true });
