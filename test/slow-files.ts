@@ -192,6 +192,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sources/files.test.ts',
   'test/sources/local-times.test.ts',
   'test/protocol/runs.test.ts',
+  'test/protocol/incremental-epochs.test.ts',
   'test/cli/commands/rotate.test.ts',
   'test/crypto/bls/possession.test.ts',
   'test/protocol/wire/messages.test.ts',

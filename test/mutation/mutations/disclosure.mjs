@@ -73,8 +73,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
-        find: 'if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);',
-        replace: 'if (version > 0) eligible[version - 1]!.push(input);',
+        find: 'version > 0 && remaining[input]! > 0',
+        replace: 'version > 0',
       },
     ],
     campaign: 'epochs',
@@ -88,8 +88,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
-        find: 'if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);',
-        replace: 'if (version > 0 && remaining[input]! >= 0) eligible[version - 1]!.push(input);',
+        find: 'version > 0 && remaining[input]! > 0',
+        replace: 'version > 0 && remaining[input]! >= 0',
       },
     ],
     campaign: 'epochs',
@@ -103,8 +103,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
-        find: 'supporters.slice(0, faults + 1)',
-        replace: 'supporters.slice(0, faults + 2)',
+        find: 'holders.slice(0, faults + 1)',
+        replace: 'holders.slice(0, faults + 2)',
       },
     ],
     campaign: 'epochs',
@@ -138,8 +138,8 @@ export const disclosure = [
       },
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: '[...this.#served.keys()]',
-        replace: 'this.#keyed.ids',
+        find: 'if (!this.read.draft.header.inputs.includes(bank)) {',
+        replace: '{',
       },
     ],
     campaign: 'epochs',
@@ -153,8 +153,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/withheld-digests.ts',
-        find: 'if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => false);',
-        replace: 'if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => true);',
+        find: 'if (plan?.closed.has(row)) return false;',
+        replace: 'if (plan?.closed.has(row)) return true;',
       },
     ],
     campaign: 'epochs',

@@ -28,7 +28,7 @@ export const drafts = [
     edits: [
       {
         file: 'protocol/proposal/draft-checks.ts',
-        find: "if (checkColumn(decoded.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';",
+        find: "if (checkColumn(decoded.table, column, (id) => keyed.holding(id))) return 'column-wrong';",
         replace: 'void checkColumn;',
       },
     ],

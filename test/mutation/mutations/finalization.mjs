@@ -39,7 +39,7 @@ export const finalization = [
     edits: [
       {
         file: 'protocol/finalize/record-exchange.ts',
-        find: 'toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));',
+        find: 'toHex(id) + toHex(this.#keyed.key.versionDigest(entry.digest));',
         replace: "[...this.#missing.keys()].find((wanted) => wanted.startsWith(toHex(id))) ?? '';",
       },
     ],

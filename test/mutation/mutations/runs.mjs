@@ -101,7 +101,7 @@ export const runs = [
     fault: 'serves common records although it has lost those of the decided run',
     guarantee: 'confidentiality: records of a later run leave the bank',
     edits: [
-      { file: 'protocol/finalize/finalizer.ts', find: 'if (!catchUp.entries) return null;', replace: '' },
+      { file: 'protocol/finalize/finalizer.ts', find: 'if (!catchUp.common) return null;', replace: '' },
     ],
     campaign: 'runs',
     attack: 'an input of the locked',
