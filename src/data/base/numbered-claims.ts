@@ -59,13 +59,13 @@ export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow |
 }
 
 /**
- * Decodes the record of a base's row. The base stores no OPRF output for a record, so `digest` is the plain one
- * under either profile, and there are no OPRF elements.
+ * Decodes the record of a base's row, without OPRF elements. Under the `private` profile the base stores no OPRF
+ * output for a record. A digest under the key's element takes its place, so that it confirms no outsider's guess.
  */
-export const baseEntry = (schema: Schema, row: BaseRow): Entry => ({
-  ...entryOf(schema, row.bytes),
-  keyDigest: row.keyDigest,
-});
+export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: BaseRow): Entry {
+  const plain = entryOf(schema, bytes);
+  return oprfElement ? { ...plain, keyDigest, digest: hash('claims', oprfElement, plain.digest) } : plain;
+}
 
 /**
  * Returns whether an honest bank could claim this record under a key id. On a row of the base, it must be another

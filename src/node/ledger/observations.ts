@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { baseEntry } from '../../data/base/numbered-claims.js';
 import { keyElementOf } from '../../data/oprf/wire-record.js';
 import { keyDigest } from '../../data/records/record.js';
 import { BREAK_KINDS } from '../../matching/open-items.js';
@@ -79,13 +80,19 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
 export function ledgerFiles(
   manifest: Manifest,
   bank: string,
-  { outcome, draft, seal }: SealedOutput,
+  { outcome, draft, seal, baseRows = [] }: SealedOutput,
 ): Map<string, string> {
   const files = new Map<string, string>();
   if (draft) {
+    // The table names a key of the base by its row, and the ledger outlives the bases.
+    const rows = baseRows.map((row) => ({
+      number: row.number,
+      key: toHex(row.keyDigest),
+      record: toHex(baseEntry(manifest.schema, row).digest),
+    }));
     files.set(
       'draft.json',
-      jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)) }),
+      jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)), baseRows: rows }),
     );
     const overrideSet = overrideSetIn(draft);
     if (overrideSet) files.set('overrides.json', jsonText(overrideSetDocument(manifest, overrideSet)));

@@ -3,9 +3,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent, fromHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -20,6 +21,7 @@ import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { readJsonAs } from './files.js';
+import { hex32, naturalNumber } from './observations.js';
 import { ledgerError, type PromiseStatement } from './statements.js';
 
 /** An epoch in a bank's results. */
@@ -44,7 +46,8 @@ export interface PromiseVerdict {
 
 /**
  * Judges a promise by one conflict table: that of the first epoch, from the due epoch on, in which the
- * promising bank is an input. That bank attested its own column, so no other bank is trusted. No epoch can be
+ * promising bank is an input. That bank attested its own column, so no other bank is trusted. Only
+ * the keys of the base's rows are taken from `draft.json` unchecked. No epoch can be
  * skipped in favour of a more convenient one.
  * @param manifest the manifest under which the promise was made
  * @param last the last epoch that the ledger has read
@@ -92,6 +95,14 @@ function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, s
   return position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
 }
 
+/** The shape of `draft.json`: the agreed draft, and the digests of the base's rows that its table names. */
+const draftFileShape = v.object({
+  canonical: v.string(),
+  baseRows: v.array(
+    v.object({ number: v.pipe(naturalNumber, v.maxValue(2 ** 32 - 1)), key: hex32, record: hex32 }),
+  ),
+});
+
 function verdictByTable(
   statement: PromiseStatement,
   { folder, manifest, seal, disclosurePenalties }: StoredEpoch,
@@ -100,10 +111,8 @@ function verdictByTable(
 ): [PromiseVerdict['verdict'], string] {
   const file = join(folder, 'draft.json');
   if (!existsSync(file)) return ['unproven', 'this bank has no draft.json; that of any other will do'];
-  const draft = decode(
-    draftCodec(manifest.size),
-    fromHex(readJsonAs(v.object({ canonical: v.string() }), file).canonical),
-  );
+  const { canonical, baseRows } = readJsonAs(draftFileShape, file);
+  const draft = decode(draftCodec(manifest.size), fromHex(canonical));
   const { header } = seal;
   if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
     ledgerError(`${file} is not the draft that was sealed`);
@@ -113,7 +122,11 @@ function verdictByTable(
   );
   if (!table) return ['unproven', 'the table cannot be read without the seals before it'];
   const key = new SketchKey(sketchKeyOf(manifest, suite.vrf.proofToHash(draft.saltProof)));
-  const id = key.keyId(fromHex(statement.key));
+  const numbers = table.rows.flatMap(({ id }) => (isBaseRowId(id) ? [key.baseRowNumber(id)] : []));
+  if (numbers.join() !== baseRows.map(({ number }) => number).join())
+    return ['unproven', "draft.json does not list the base's rows of the table"];
+  const baseRow = baseRows.find((each) => each.key === statement.key);
+  const id = baseRow ? key.baseRowId(baseRow.number) : key.keyId(fromHex(statement.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
   if (!row) return ['kept', 'no two banks differ on the key'];
   const { classification } = row;
@@ -133,9 +146,12 @@ function verdictByTable(
       ? ['kept', 'it holds the agreed record']
       : ['broken', 'it differs from the agreed record'];
   const shown = row.digests[version - 1];
-  return shown &&
-    statement.wrong &&
-    toHex(key.item(fromHex(statement.key), fromHex(statement.wrong))) === toHex(id) + toHex(shown)
+  const { wrong } = statement;
+  const holdsWrong =
+    version === row.baseVersion
+      ? wrong === baseRow?.record
+      : shown && wrong && equalBytes(key.versionDigest(fromHex(wrong)), shown);
+  return holdsWrong
     ? ['broken', 'it still holds the record that it called wrong']
     : ['unproven', 'the key is in dispute'];
 }

@@ -410,6 +410,7 @@ export class Finalizer {
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
       draft: this.#decided.read.draft,
+      baseRows: [...this.#decided.read.baseRows.values()],
       inputs: this.#decided.read.draft.header.inputs,
     });
   }

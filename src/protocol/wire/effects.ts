@@ -1,4 +1,4 @@
-import type { BaseSummary } from '../../data/base/base.js';
+import type { BaseRow, BaseSummary } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
@@ -163,6 +163,8 @@ export type Output =
        * bank was offline.
        */
       readonly draft?: DraftProposal;
+      /** @internal The base's row for each row of the table whose key the base has. It is present with `draft`. */
+      readonly baseRows?: readonly BaseRow[];
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
