@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
+import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { timeoutStatement } from '../../src/protocol/consensus/certificate.js';
 import type { DraftProposal } from '../../src/protocol/proposal/draft.js';
@@ -77,7 +78,12 @@ describe('a bank', () => {
     eventful({ onStep: (bank, input, effects) => recorded.push({ bank, input, effects }) });
     const { manifest, secrets, suite } = fixture;
     const twins = secrets.map((secret, index) => new Bank({ manifest, index, secrets: secret, suite }));
-    for (const { bank, input, effects } of recorded) expect(twins[bank]!.step(input)).toEqual(effects);
+    for (const { bank, input, effects } of recorded) {
+      const repeated = twins[bank]!.step(input);
+      expect(repeated).toEqual(effects);
+      // Computing the result stores the next base, as the first bank's host did.
+      for (const output of repeated.output) if (output.type === 'reconcile') reconcileOutcome(output.request);
+    }
     expect(recorded.length).toBeGreaterThan(50);
   });
 

@@ -51,15 +51,17 @@ export function finalizationStrategies() {
   const falseCommon = defineAdversary({
     name: 'false-common',
     attack: (outgoing, context) => {
-      const { decode, encode, received, dataset } = context;
+      const { decode, encode, received } = context;
       const drafts = trackDrafts(outgoing, context);
       return outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'common-sketch' || received?.type !== 'common-sketch-request') return send;
         const read = decodeDraft(context, [...drafts.values()].at(-1)!)!;
-        const { key, ids } = ownData(context).keyed(read.newView.sketchKey);
-        const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i]!)).slice(1);
-        const sketch = new Sketch(SketchItems.fromRecords(key, kept));
+        const keyed = ownData(context).keyed(read.newView.sketchKey);
+        const omitted = keyed.ids.filter((id) => !read.rows.has(id)).slice(0, 1);
+        const sketch = new Sketch(
+          SketchItems.fromClaims(keyed.key, keyed.without([...read.rows.keys(), ...omitted])),
+        );
         const symbols = sketch.symbols(received.from, received.count);
         return { ...send, bytes: encode({ ...message, listed: false, symbols }) };
       });

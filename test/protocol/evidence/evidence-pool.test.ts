@@ -125,6 +125,7 @@ it('a proof stands in one seal, also where every epoch has processes of its own'
         secrets: secrets[index]!,
         suite,
         chain,
+        bases: net.bases[index]!,
         log: net.logs[index]!.filter(outlives),
       });
   }

@@ -33,7 +33,7 @@ describe('the first sketch', () => {
     expect(epoch(net, datasetsWith(1))).toEqual({ first: [256], asked: 0 });
     expect(epoch(net, datasetsWith(1))).toEqual({ first: [32], asked: 0 });
     expect(epoch(net, datasetsWith(80))).toEqual({ first: [32], asked: 3 });
-    expect(epoch(net, datasetsWith(80))).toEqual({ first: [540], asked: 0 });
+    expect(epoch(net, datasetsWith(80))).toEqual({ first: [294], asked: 0 });
   });
 
   it('is taken by a leader that does not know why it is so long', () => {
@@ -41,8 +41,14 @@ describe('the first sketch', () => {
     epoch(net, datasetsWith(80));
     const chain = net.banks[0]!.next;
     const index = chain.schedule[0]!;
-    net.banks[index] = new Bank({ ...four, index, secrets: four.secrets[index]!, chain });
-    expect(epoch(net, datasetsWith(160))).toEqual({ first: [540], asked: 3 });
+    net.banks[index] = new Bank({
+      ...four,
+      index,
+      secrets: four.secrets[index]!,
+      chain,
+      bases: net.bases[index]!,
+    });
+    expect(epoch(net, datasetsWith(320))).toEqual({ first: [540], asked: 3 });
   });
 
   it('has a symbol for four records at most, however much the leader differed before', () => {

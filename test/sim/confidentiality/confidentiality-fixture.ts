@@ -236,7 +236,7 @@ function dealingsOf({ manifest, sent, datasets }: Transcript): Dealing[] {
     const whole = isAbridged(draft.table)
       ? restoreDraft({ ...context, self: to, own }, draft, opened)
       : draft;
-    const read = whole && matchesHeader(whole) && decodeDraft(context, whole, opened);
+    const read = whole && matchesHeader(whole) && decodeDraft({ ...context, own }, whole, opened);
     if (read) drafts.set(toHex(read.digest), read);
   }
   for (const { from, to, message } of sent) {

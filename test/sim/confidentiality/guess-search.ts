@@ -2,6 +2,9 @@ import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { Ristretto } from '../../../src/crypto/oprf/ristretto.js';
 import { oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
+import type { Base } from '../../../src/data/base/base.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
+import { numberClaims } from '../../../src/data/base/numbered-claims.js';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import type { ConflictTable } from '../../../src/data/conflict/conflict-row.js';
 import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../../src/data/oprf/wire-record.js';
@@ -89,6 +92,7 @@ export class GuessSearch {
     }
     const namings = [...this.offline(consortium, shares), namingBy((digest) => known.get(toHex(digest)))];
     const found = new Set<string>();
+    const base = baseOf(epoch);
     for (const { key, items } of itemsSeen(epoch, reads)) {
       const ids = new Set([...items].map((item) => item.slice(0, 16)));
       for (const naming of namings) {
@@ -97,7 +101,9 @@ export class GuessSearch {
         for (const candidate of this.candidates) {
           const named = unseen.has(toHex(candidate.keyDigest)) ? null : naming(candidate);
           if (!named) continue;
-          const item = toHex(key.item(named.keyDigest, named.digest));
+          const row = base.find(candidate.keyDigest);
+          const id = row ? key.baseRowId(row.number) : key.keyId(named.keyDigest);
+          const item = toHex(id) + toHex(key.versionDigest(named.digest));
           if (items.has(item)) found.add(toHex(candidate.digest));
           if (!ids.has(item.slice(0, 16))) unseen.add(toHex(candidate.keyDigest));
         }
@@ -124,6 +130,9 @@ export class GuessSearch {
   }
 }
 
+/** Returns the base of an epoch, which every bank has. */
+const baseOf = ({ record }: Intercepted): Base => record.requests.find(Boolean)!.common.base;
+
 const namingBy =
   (element: (digest: Uint8Array) => Uint8Array | undefined): Naming =>
   (candidate) => {
@@ -139,7 +148,13 @@ function itemsSeen(epoch: Intercepted, banks: readonly number[]) {
   const { consortium, suite, record, sent } = epoch;
   const { manifest } = consortium;
   // Reading a draft takes no more of the context than this.
-  const context = { manifest, suite, chain: epoch.chain ?? genesisChain(manifest) } as EpochContext;
+  const base = baseOf(epoch);
+  const context = {
+    manifest,
+    suite,
+    chain: epoch.chain ?? genesisChain(manifest),
+    own: { base },
+  } as EpochContext;
   const read = createMessageReader(manifest.size);
   const views = new Map<number, { opened: VerifiedNewView; key: SketchKey; items: Set<string> }>();
   const note = (view: number, table: ConflictTable | undefined): void => {
@@ -165,10 +180,12 @@ function itemsSeen(epoch: Intercepted, banks: readonly number[]) {
       const { key, items } = views.get(part.view)!;
       const name = `${part.view}/${from}`;
       if (part.part === 0) {
-        const known = banks.includes(to) ? [[], record.datasets[to]!.entries] : [[]];
+        const known = [SketchItems.fromItems(key, [])];
+        if (banks.includes(to))
+          known.push(SketchItems.fromClaims(key, numberClaims(claimsOf(base, record.datasets[to]!))));
         decoders.set(
           name,
-          known.map((own) => new SketchDecoder(new Sketch(SketchItems.fromRecords(key, own)))),
+          known.map((own) => new SketchDecoder(new Sketch(own))),
         );
       }
       for (const decoder of decoders.get(name) ?? []) {
