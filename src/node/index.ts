@@ -18,6 +18,7 @@ export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
 export type { PeriodResult } from './bank/period-types.js';
 export type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './bank/types.js';
+export type { TableChange } from './feeds/program-feed.js';
 export type {
   BreakLedger,
   LedgerAction,

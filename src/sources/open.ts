@@ -23,6 +23,14 @@ const BINARY_READERS: Readonly<Record<string, Opener>> = {
 
 const TEXT_FORMATS: readonly SourceOptions['format'][] = ['csv', 'mt940', 'camt053'];
 
+/** Returns the path of a source that {@link openSource} reads as CSV, and null for any other source. */
+export function csvPathOf(name: string): string | null {
+  const { from, options } = locate(name);
+  const ending = extname(from).toLowerCase();
+  const isOther = isUrl(from) || ending in BINARY_READERS || ending in STATEMENT_FORMATS || ending === '.zip';
+  return !isOther && Object.entries(options).every((option) => option.join() === 'format,csv') ? from : null;
+}
+
 /**
  * Opens a file or a database table, for {@link readSource}. The extension selects the reader, never the content:
  * `.xlsx`, `.xlsm`, `.parquet`, `.duckdb`, `.xml` for camt.052, camt.053 and camt.054, `.sta`, `.mt940` or `.940` for

@@ -54,20 +54,32 @@ export function numberingRows<R>(add: (row: R) => void): (row: R) => void {
  */
 export function rowLoader(
   schema: Schema,
-  { ignore = [], normalise = true }: RowOptions,
+  options: RowOptions,
   add: (values: readonly Value[]) => void,
 ): (row: unknown) => void {
+  const valuesOf = rowValues(schema, options);
+  return numberingRows((row) => add(valuesOf(row)));
+}
+
+/**
+ * Returns a function that checks a row and returns its values, in schema order.
+ * @throws `OPTION_INVALID` if an option is malformed
+ */
+export function rowValues(
+  schema: Schema,
+  { ignore = [], normalise = true }: RowOptions,
+): (row: unknown) => Value[] {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
   if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
   const { fields } = schema;
   const known = ignore === true ? null : new Set([...fields.map(({ name }) => name), ...ignore]);
-  return numberingRows((row) => {
+  return (row) => {
     if (!isRowObject(row)) return shapeError(`is of type ${typeName(row)}, not an object of fields`);
     if (known)
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
-    add(fields.map((field) => readField(field, row, normalise)));
-  });
+    return fields.map((field) => readField(field, row, normalise));
+  };
 }
 
 function shapeError(reason: string): never {

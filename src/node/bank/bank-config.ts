@@ -91,6 +91,8 @@ export interface BankConfig {
      * times the number of banks.
      */
     evaluationMs?: number;
+    /** The time between two whole reads that check a feed against its source, in milliseconds; an hour by default. */
+    feedCheckMs?: number;
     /**
      * Controls when OPRF outputs are requested ahead of an epoch. The default, `first`, does so only for the
      * first records under each OPRF key.

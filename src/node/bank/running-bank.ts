@@ -12,6 +12,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { asOutput, usageError } from '../../system/errors.js';
+import type { TableChange } from '../feeds/program-feed.js';
 import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { KeystoreTerminal } from '../keys/keystore.js';
 import { isMatching } from '../matching/terms.js';
@@ -181,6 +182,14 @@ export class RunningBank implements BankHandle {
     if (!this.#service.hasRecords) usageError('this bank has no records, so it takes part in no epoch');
     this.#expectKind('epochs');
     return this.#request(signal);
+  }
+
+  apply(changes: Iterable<TableChange>, watermark: Date): void {
+    this.#expectKind('epochs');
+    if (!this.setup.records)
+      usageError('apply needs the option records, which gives the table that it changes');
+    this.#expectOpen();
+    this.#service.apply(changes, watermark);
   }
 
   #expectKind(kind: 'epochs' | 'periods'): void {

@@ -4,10 +4,11 @@
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OnlyFields, PartialRow, Row, RowInput, TypesOf } from '../../data/schema/row.js';
-import type { FieldValue, Schema } from '../../data/schema/schema-types.js';
+import type { OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
+import type { Schema } from '../../data/schema/schema-types.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import type { KeyInput, TableChange } from '../feeds/program-feed.js';
 import type { DecisionsHandle } from '../replication/open-decisions.js';
 import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';
@@ -40,6 +41,8 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * it is also called ahead of the first epoch. While it fails or has not returned, the bank goes on serving the
    * others, who wait `epochs.gatherMs` and then seal without it. A failure goes to `onError`, and the function is
    * called again after one second, or after ten times as long as the failed call took.
+   *
+   * Once the program calls {@link BankHandle.apply}, the function is called only to start and to check the feed.
    *
    * Rows are checked like those of `Dataset.fromObjects`. Return a `Dataset` to use that function's options.
    *
@@ -172,13 +175,6 @@ export interface BankStatus {
   readonly problems: readonly string[];
 }
 
-/** The key fields of a row, in any form that the library accepts. */
-type KeyInput<S extends Schema> = {
-  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
-    ? RowInput<S>[Name]
-    : FieldValue | number;
-};
-
 /** The methods of `T`, each returning a promise. */
 type Asynchronous<T> = {
   readonly [Name in keyof T]: T[Name] extends (...args: infer Arguments) => infer Result
@@ -216,6 +212,21 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * @throws {@link BankError} `BANK_CLOSED`; `USAGE_INVALID` if the bank has no records
    */
   requestEpoch(options?: { readonly signal?: AbortSignal | undefined }): Promise<number>;
+  /**
+   * Gives the bank changes to its table, so that epochs need not call `records`. Call it with no changes as soon as
+   * you capture them, and then every second or so, because a bank sits a run out until the watermark has reached it.
+   *
+   * A scheduled run takes the changes up to its time. A requested run takes all, if the watermark is from the
+   * minute of the request or at most ten seconds old. Changes are not stored: after a restart or a new manifest, and
+   * every `epochs.feedCheckMs`, the bank calls `records`, which must reflect every change that was given so far.
+   *
+   * @param changes the changes in the order of their commits
+   * @param watermark the time up to which all changes have now been given. A time in the future counts as now.
+   * @throws `DATASET_ROW_INVALID` with the number of the change, after which the bank calls `records` again;
+   * `USAGE_INVALID` without `records`; {@link BankError} `BANK_CLOSED`
+   * @experimental
+   */
+  apply(changes: Iterable<TableChange<S>>, watermark: Date): void;
   /**
    * Returns a proof of what a sealed epoch says about one key, for `verifyReceipt`. It shows that key's row and no
    * other. It needs the signatures of f + 1 banks, which arrive after the seal, and waits up to two minutes for them.

@@ -44,3 +44,15 @@ export interface Feed {
    */
   requestWatermark?(): void;
 }
+
+/** The state of a feed, for the operator. */
+export interface FeedStatus {
+  /** The time up to which all changes have arrived, in Unix milliseconds, or null until the feed has begun. */
+  readonly watermark: number | null;
+  /** The number of changes that wait for an epoch. */
+  readonly pending: number;
+  /** The number of whole reads that have found the feed to differ from its source. */
+  readonly drifts: number;
+  /** The reason why the feed may not vote now, or null. */
+  readonly problem: string | null;
+}

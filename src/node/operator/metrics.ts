@@ -32,6 +32,21 @@ function labelled(
   return { name, help, type: typeOf(name), samples };
 }
 
+function feedMetrics({ feed }: NodeStatus): Metric[] {
+  if (!feed) return [];
+  const watermark = feed.watermark === null ? undefined : feed.watermark / 1000;
+  return [
+    single('concordat_feed_healthy', '1 unless the feed is late, has failed or has drifted.', !feed.problem),
+    single(
+      'concordat_feed_watermark_timestamp_seconds',
+      'Time up to which all changes have arrived.',
+      watermark,
+    ),
+    single('concordat_feed_pending_changes', 'Changes that wait for an epoch.', feed.pending),
+    single('concordat_feed_drifts_total', 'Checks in which the feed differed from its source.', feed.drifts),
+  ];
+}
+
 function oprfMetrics({ manifest: { oprf: terms }, oprf }: NodeStatus): Metric[] {
   if (!terms || !oprf?.status) return [];
   const { status, progress, wait } = oprf;
@@ -160,6 +175,7 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
     labelled('concordat_refused_messages_total', 'Refused messages.', 'code', monitor.messageRefusals),
     labelled('concordat_link_refusals_total', 'Refused connections.', 'reason', monitor.linkRefusals),
     labelled('concordat_notices_total', 'Notices to the operator.', 'level', notices),
+    ...feedMetrics(status),
     ...oprfMetrics(status),
     single('process_resident_memory_bytes', 'Resident memory.', process.memoryUsage.rss()),
     single('process_cpu_seconds_total', 'Processor time, user and system.', (user + system) / 1e6),

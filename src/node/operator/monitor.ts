@@ -5,6 +5,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
+import type { FeedStatus } from '../feeds/feed.js';
 import type { PeriodSummary } from '../matching/period-folder.js';
 import type { OprfStatusTracker } from './oprf-status.js';
 import type { ReplicationAccess } from './replication-api.js';
@@ -30,6 +31,8 @@ export interface NodeStatus {
   readonly nextAt?: Date | null;
   /** The OPRF status under the private profile. */
   readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
+  /** The state of the feed, if the bank has one. */
+  readonly feed?: FeedStatus | null;
   /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
   /** The replicated log and the decisions. They are `unavailable` between two sessions, and null if turned off. */

@@ -17,6 +17,14 @@ export type BankError =
   | { readonly code: 'RECORDS_FAILED'; readonly epoch: number }
   /** The banks sealed the epoch, or chose a later run, before this bank had read its records. */
   | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
+  /** A run has waited too long for the feed. Both times are in ISO 8601; `watermark` is null if there is none yet. */
+  | { readonly code: 'FEED_LATE'; readonly needed: string; readonly watermark: string | null }
+  /** The feed has broken off, or could not be checked. The error's `cause` may have the details. */
+  | { readonly code: 'FEED_FAILED' }
+  /** A whole read of the source differs from the feed's table in this many keys. */
+  | { readonly code: 'FEED_DRIFTED'; readonly keys: number }
+  /** Too many changes waited for an epoch. They were dropped, and the whole source is read again. */
+  | { readonly code: 'FEED_OVERFLOW' }
   /**
    * The bank no longer has this epoch, or never received it because the other banks had pruned it. `next` is
    * the first later epoch that it has.

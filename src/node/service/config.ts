@@ -75,6 +75,7 @@ export const epochsSchema = strictSection({
   gatherMs: v.optional(integerIn(0)),
   oprfWaitMs: v.optional(integerIn(0)),
   evaluationMs: v.optional(integerIn(0)),
+  feedCheckMs: v.optional(integerIn(1, 2 ** 31 - 1)),
   oprfPrefetch: v.optional(oneOf(['first', 'always', 'never'])),
 });
 

@@ -14,6 +14,8 @@ import type { NodeConfig } from './config.js';
 /** A bank's whole table, with the diagnostics from reading it. */
 export interface WholeRecords {
   readonly dataset: Dataset;
+  /** Whether the rows are independent of each other, as `ReadTable` defines it. */
+  readonly hasIndependentRows: boolean;
   readonly notices: readonly string[];
   /** The number of bad rows that were skipped. */
   readonly skipped: number;
@@ -107,8 +109,17 @@ export async function readRecords(
   epoch: number,
   onBadRow?: BadRowHandler,
 ): Promise<WholeRecords> {
+  return readLocated(locateExport(settings, manifest.schema, epoch), settings, manifest, onBadRow);
+}
+
+/** Reads an export that {@link locateExport} has found, like {@link readRecords}. */
+export async function readLocated(
+  { table, expiresAt, isCurrent, expectUnchanged }: ReturnType<typeof locateExport>,
+  settings: ExportSettings,
+  manifest: Manifest,
+  onBadRow?: BadRowHandler,
+): Promise<WholeRecords> {
   const { schema } = manifest;
-  const { table, expiresAt, isCurrent, expectUnchanged } = locateExport(settings, schema, epoch);
   const readings = await readTableFiles(schema, [table], () => {}, settings.scratch);
   expectUnchanged();
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
@@ -122,5 +133,13 @@ export async function readRecords(
   expectNoRepeats(table.file, repeats);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
-  return { dataset, isCurrent, expiresAt, notices: notices.map(({ text }) => text), skipped: badRows.length };
+  const { hasIndependentRows } = readings[0]!.table!;
+  return {
+    dataset,
+    hasIndependentRows,
+    isCurrent,
+    expiresAt,
+    notices: notices.map(({ text }) => text),
+    skipped: badRows.length,
+  };
 }

@@ -1,16 +1,20 @@
-/** Reads a bank's records in the background: from the program's function, or from the source in `node.json`. */
+/** Reads a bank's records in the background: from the program's function or the source in `node.json`, and a feed. */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
-import { type Claims, claimsOf } from '../../data/base/claims.js';
+import { rebase } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { usageError } from '../../system/errors.js';
+import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
+import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
+import { FedTable } from '../feeds/fed-table.js';
+import type { Feed, FeedStatus } from '../feeds/feed.js';
 import { bankError } from './bank-error.js';
 import type { NodeConfig } from './config.js';
-import { readRecords, type WholeRecords } from './data-source.js';
+import { errorFields, type NodeLog } from './logger.js';
 
 /**
  * The argument of the `records` function of {@link openBank}.
@@ -25,6 +29,7 @@ export interface RecordsRequest {
    * The time that names the run, which is the same at all banks: the scheduled time or, for a requested epoch,
    * the start of the minute of the request. It is the current time if there is no run, as when OPRF outputs are
    * requested ahead of an epoch. For a period it is this bank's scheduled time, or else the current time.
+   * For a bank that calls `apply` it is always the current time.
    */
   readonly run: Date;
   /** Aborts when the records are no longer needed: the run is superseded, the epoch is sealed, or the bank closes. */
@@ -56,51 +61,78 @@ export function expectSchema(schema: Schema | undefined, manifest: Manifest, epo
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
 const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Date.now());
 
-/** A bank's records for an epoch, with the diagnostics from reading them. */
-export interface EpochRecords extends WholeRecords {
-  /** The bank's table, as plain claims against the epoch's base. */
-  readonly claims: Claims;
-  /** The number of records in the whole table. */
-  readonly size: number;
-}
+/** The default of `epochs.feedCheckMs`. */
+const FEED_CHECK_MS = 3_600_000;
+/** The size in bytes above which each of a read's temporary files moves from memory to disk. */
+const SCRATCH_MEMORY_BYTES = 2 ** 23;
 
 /** The parts of the service that a reader uses. */
 interface ReaderDependencies {
   readonly config: NodeConfig;
+  readonly log: NodeLog;
   readonly records?: RecordsFunction | undefined;
   report(error: unknown): void;
 }
 
 /** Runs one read at a time under one manifest. A new read aborts the previous one. */
 export class RecordReader {
+  readonly #scratch: ScratchOptions;
+  readonly #exports: ExportReader;
+  #fed: FedTable | null = null;
   #controller: AbortController | null = null;
-  /** The end of the last read of `data.source`. Such reads cannot be aborted, and share one cache. */
+  /** The end of the last read of `data.source`. Such reads cannot be aborted, and each builds on the last. */
   #exportRead: Promise<void> = Promise.resolve();
+  /** The latest epoch and base. A read that outlasts its epoch makes its claims against that base. */
+  #epoch = 0;
+  #base: Base | null = null;
+  #isClosed = false;
 
   constructor(
     private readonly manifest: Manifest,
     private readonly dependencies: ReaderDependencies,
-  ) {}
+  ) {
+    this.#scratch = { folder: dependencies.config.directory, memoryBytes: SCRATCH_MEMORY_BYTES };
+    this.#exports = new ExportReader(manifest, this.#scratch);
+  }
+
+  /** The state of the feed, or null if there is none. */
+  get feed(): FeedStatus | null {
+    return this.#fed?.status ?? null;
+  }
+
+  /** Takes the records of all later reads from a feed, which the source only starts off and checks. */
+  follow(feed: Feed): void {
+    const { schema, parameters } = this.manifest;
+    const { gatherMs = 2 * parameters.delta, feedCheckMs = FEED_CHECK_MS } = this.dependencies.config.epochs;
+    if (this.#isClosed) return;
+    this.#fed ??= new FedTable(feed, {
+      schema,
+      // The report must come before the other banks go on without this one.
+      lateAfterMs: gatherMs / 2,
+      checkEveryMs: feedCheckMs,
+      readWhole: async (signal) => (await this.#readWhole(this.#epoch, 0, signal)).claims,
+      report: (error) => this.#reportFeed(error),
+    });
+  }
 
   /**
    * Reads the records for a run. Resolves with null as soon as the read is aborted, even if it never ends.
-   * @throws `RECORDS_FAILED`, `SCHEMA_MISMATCH`, or the errors of `readRecords`
+   * @throws `RECORDS_FAILED`, `SCHEMA_MISMATCH`, `FEED_DRIFTED`, or the errors of `readRecords`
    */
-  async read(epoch: number, run: number, base?: Base): Promise<EpochRecords | null> {
+  async read(epoch: number, run: number, base: Base): Promise<EpochRecords | null> {
     this.abort('a later read replaces it');
     const controller = new AbortController();
     const { signal } = controller;
-    const { records } = this.dependencies;
     this.#controller = controller;
+    this.#epoch = epoch;
+    this.#base = base;
     const aborted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null)));
-    const reading = records
-      ? this.#call(records, { epoch, run: timeOf(run), signal })
-      : this.#readExport(epoch, run, signal);
+    const reading = this.#fed
+      ? this.#readFeed(this.#fed, run, base, signal)
+      : this.#readWhole(epoch, run, signal);
     try {
       const read = await Promise.race([aborted, reading]);
-      if (!read) return null;
-      const claims = (base && claimsOf(base, read.dataset))!;
-      return { ...read, claims, size: read.dataset.size };
+      return read && { ...read, claims: rebase(read.claims, base) };
     } finally {
       if (this.#controller === controller) this.#controller = null;
     }
@@ -110,7 +142,7 @@ export class RecordReader {
    * Reads the records ahead of an epoch. Resolves with null if that fails. A failure of the program's function is
    * reported, whereas an export need not exist yet.
    */
-  readAhead(epoch: number, run: number, base?: Base): Promise<EpochRecords | null> {
+  readAhead(epoch: number, run: number, base: Base): Promise<EpochRecords | null> {
     return this.read(epoch, run, base).catch((error) => {
       if (this.dependencies.records) this.dependencies.report(error);
       return null;
@@ -118,7 +150,11 @@ export class RecordReader {
   }
 
   /** Moves the table that is kept between reads to the base of the next epoch. Call it right after a seal. */
-  rebase(_base: Base): void {}
+  rebase(base: Base): void {
+    this.#base = base;
+    this.#exports.rebase(base);
+    this.#fed?.rebase(base);
+  }
 
   /** Aborts the running read, if there is one. */
   abort(reason: string): void {
@@ -128,32 +164,59 @@ export class RecordReader {
 
   /** Aborts the running read, and waits until no export is being read. It does not wait for the program. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.abort('the bank closes');
+    await this.#fed?.close();
     await this.#exportRead;
+    this.#exports.close();
   }
 
-  #readExport(epoch: number, due: number, signal: AbortSignal): Promise<WholeRecords | null> {
-    const { config } = this.dependencies;
-    const options = { ...config, scratch: { folder: config.directory }, due };
-    const reading = this.#exportRead.then(() =>
-      signal.aborted ? null : readRecords(options, this.manifest, epoch),
-    );
-    // The promise that is kept must not hold the dataset.
+  async #readFeed(fed: FedTable, run: number, base: Base, signal: AbortSignal): Promise<EpochRecords> {
+    const { claims, isCurrent } = await fed.read(run, base, signal);
+    expectProvable(this.manifest, claims.records);
+    return { claims, notices: [], skipped: 0, isCurrent, expiresAt: null };
+  }
+
+  #readWhole(epoch: number, run: number, signal: AbortSignal): Promise<EpochRecords> {
+    const { records } = this.dependencies;
+    return records
+      ? this.#call(records, { epoch, run: timeOf(run), signal })
+      : this.#readExport(epoch, run, signal);
+  }
+
+  #readExport(epoch: number, due: number, signal: AbortSignal): Promise<EpochRecords> {
+    const reading = this.#exportRead.then(() => {
+      signal.throwIfAborted();
+      return this.#exports.read({ ...this.dependencies.config, due }, epoch, () => this.#base!);
+    });
+    // The promise that is kept must not hold the records.
     this.#exportRead = Promise.allSettled([reading]).then(() => {});
     return reading;
   }
 
-  #call(records: RecordsFunction, request: RecordsRequest): Promise<WholeRecords> {
-    return callRecords(records, request, this.manifest, async (rows) => {
-      const dataset = await this.#datasetOf(rows, request.signal);
-      expectProvable(this.manifest, dataset);
-      return { dataset, notices: [], skipped: 0, isCurrent: () => true, expiresAt: null };
+  async #call(records: RecordsFunction, request: RecordsRequest): Promise<EpochRecords> {
+    const { manifest } = this;
+    const { signal } = request;
+    const dataset = await callRecords(records, request, manifest, async (rows) => {
+      const loaded =
+        rows instanceof Dataset
+          ? expectPlain(rows)
+          : await loadDataset(manifest.schema, rows, { ...this.#scratch, signal });
+      expectProvable(manifest, loaded);
+      return loaded;
     });
+    signal.throwIfAborted();
+    const claims = await claimsInBackground(this.#base!, dataset);
+    return { claims, notices: [], skipped: 0, isCurrent: () => true, expiresAt: null };
   }
 
-  async #datasetOf(records: Records<object>, signal: AbortSignal): Promise<Dataset> {
-    const { schema } = this.manifest;
-    return records instanceof Dataset ? expectPlain(records) : Dataset.fromAsync(schema, records, { signal });
+  #reportFeed(error: unknown): void {
+    const { code, reason } = errorFields(error);
+    // The message of any other error may quote a record.
+    const isQuotable = ['FEED_LATE', 'FEED_DRIFTED', 'FEED_OVERFLOW'].includes(code);
+    const level = code === 'FEED_LATE' || code === 'FEED_OVERFLOW' ? 'warn' : 'error';
+    this.dependencies.log.alert(level, 'feed problem', { code, reason: isQuotable ? reason : code });
+    this.dependencies.report(error);
   }
 }
 

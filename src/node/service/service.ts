@@ -16,6 +16,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
+import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import { expectProver } from '../host/proof-runner.js';
 import type { NodePeriods } from '../matching/periods.js';
 import { expectCanSucceed, isMatching } from '../matching/terms.js';
@@ -93,6 +94,8 @@ export class NodeService {
   #bank: ServedBank | null = null;
   /** The periods of the latest session, which outlive it for the status. */
   #periods: NodePeriods | null = null;
+  /** The feed of a program that has called `apply`. */
+  #feed: ProgramFeed | null = null;
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
@@ -160,6 +163,16 @@ export class NodeService {
   }
 
   /**
+   * Takes a program's changes. From the first call on, the node reads its records from them.
+   * @throws the errors of `ProgramFeed.apply`
+   */
+  apply(changes: Iterable<TableChange>, watermark: Date): void {
+    this.#feed ??= new ProgramFeed();
+    this.#session?.reader.follow(this.#feed);
+    this.#feed.apply((this.#session?.consortium ?? this.#consortium).manifest.schema, changes, watermark);
+  }
+
+  /**
    * Requests the OPRF transcript for a record's key, which a receipt of absence needs.
    * @throws an error of the OPRF host, or the error that stopped the node
    */
@@ -207,6 +220,7 @@ export class NodeService {
         this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS);
       }
     }
+    await this.#session?.reader.close();
     this.#retryAt.clear();
     await this.#publish();
     const unwritten = this.#results.pending.length + Number(this.#periods?.hasUnwritten ?? 0);
@@ -236,7 +250,10 @@ export class NodeService {
       },
     };
     const session = new Session(consortium, dependencies, this.setup.suite);
+    // The last session is still open if its bank failed to connect.
+    if (this.#session) await this.#session.reader.close();
     this.#session = session;
+    if (this.#feed) session.reader.follow(this.#feed);
     const connected = await openConnectedBank(this.setup, session, dependencies, this.#logState);
     this.#bank = connected;
     const { periods } = connected;
@@ -468,7 +485,10 @@ export class NodeService {
     const { manifest, chain } = this.#session?.consortium ?? this.#consortium;
     const { next } = this.#schedule;
     const [failedWork] = this.#retryAt.keys();
-    const epochReason = this.hasRecords ? (this.#periods ?? this.#session)?.notReadyReason : null;
+    const feed = this.#session?.reader.feed ?? null;
+    const epochReason = this.hasRecords
+      ? (feed?.problem ?? (this.#periods ?? this.#session)?.notReadyReason)
+      : null;
     const reason =
       failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
@@ -485,6 +505,7 @@ export class NodeService {
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
       oprf: this.#session?.oprf ?? null,
+      feed,
       evidence: this.#session?.evidence ?? [],
     };
   }

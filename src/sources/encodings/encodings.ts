@@ -46,6 +46,10 @@ export function encodingNamed(name: string): Encoding | null {
 
 const isCodePage = (encoding: Encoding): encoding is CodePage => Object.hasOwn(CODE_PAGES, encoding);
 
+/** Returns whether every character of an encoding is one byte, with ASCII below 128. */
+export const isSingleByte = (encoding: Encoding): boolean =>
+  isCodePage(encoding) || /^(windows|iso)-/.test(encoding);
+
 /**
  * Decodes bytes and strips any byte-order mark. Returns null if the bytes are invalid or the platform lacks
  * the encoding.

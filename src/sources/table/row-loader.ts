@@ -104,6 +104,12 @@ export class RowLoader {
     return [...this.#repeats].map(([key, line]) => ({ key, line })).sort((a, b) => a.line - b.line);
   }
 
+  /** Whether no row is bad, repeated or numbered, and no sign was interpreted by looking at other rows. */
+  get areIndependent(): boolean {
+    const hasInferredSigns = this.#signed.some((amount) => amount && amount.notices.length > 0);
+    return this.#bad.length === 0 && this.#repeated.isEmpty && !this.#numberer && !hasInferredSigns;
+  }
+
   get columns(): ColumnSummary[] {
     const columns = this.#columns.map((column, i) => column.summary(this.#columnName(i)));
     if (!hasSensitive(this.schema)) return columns;
@@ -467,6 +473,10 @@ const RULER = /^[-=+*_ ]*$/;
 class RowCounter {
   #count = 0;
   #first = 0;
+
+  get isEmpty(): boolean {
+    return this.#count === 0;
+  }
 
   add(line: number): void {
     if (this.#count++ === 0 || line < this.#first) this.#first = line;

@@ -39,6 +39,11 @@ export interface ReadTable<S extends Schema = Schema> {
   readonly repeats: readonly { readonly key: string; readonly line: number }[];
   /** A summary of each field's column, in schema order. */
   readonly columns: readonly ColumnSummary[];
+  /**
+   * @internal Whether each row was read without regard to the others, so that adding or removing such rows changes
+   * only their own records. Bad, repeated and numbered rows rule this out, as do signs or a footer that are in doubt.
+   */
+  readonly hasIndependentRows: boolean;
 }
 
 /** The facts about a table that a person should check. */
@@ -95,7 +100,8 @@ export class TableLoader<S extends Schema = Schema> {
   end(): ReadTable<S> {
     this.#rows.checkTable();
     const dataset = this.#rows.endDataset();
-    return { dataset, ...this.#findings(dataset.size), repeats: this.#rows.repeats };
+    const hasIndependentRows = this.#rows.areIndependent && this.#footerNotice().length === 0;
+    return { dataset, ...this.#findings(dataset.size), repeats: this.#rows.repeats, hasIndependentRows };
   }
 
   /** Ends a table whose destination is `book`. */

@@ -1,0 +1,147 @@
+/** Reads a bank's export in every epoch. Of a CSV file, it parses only the rows that changed since the last read. */
+
+import { statSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { Base } from '../../data/base/base.js';
+import { type Claims, changeClaims, claimsInSteps, rebase } from '../../data/base/claims.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { expectProvable } from '../../protocol/statistics/rows.js';
+import type { Dialect } from '../../sources/dialects/dialect.js';
+import { csvPathOf } from '../../sources/open.js';
+import { StorageFault } from '../datasets/page-file.js';
+import type { ScratchOptions } from '../datasets/read-dataset.js';
+import { type ExportSettings, locateExport, readLocated, type WholeRecords } from '../service/data-source.js';
+import { changesBetween } from './export-changes.js';
+import { ExportCopy } from './export-copy.js';
+
+/** A bank's records for an epoch, with the diagnostics from reading them. */
+export interface EpochRecords extends Pick<WholeRecords, 'notices' | 'skipped' | 'isCurrent' | 'expiresAt'> {
+  /** The bank's table, as plain claims against the epoch's base. */
+  readonly claims: Claims;
+}
+
+/** An export with which the next one can be compared. */
+interface KeptExport {
+  readonly copy: ExportCopy;
+  /** The dialect and the selection of rows, as text. */
+  readonly rules: string;
+  readonly claims: Claims;
+  /** The notices of the last whole read. */
+  readonly notices: readonly string[];
+}
+
+/** Computes `claimsOf`, and lets the event loop run meanwhile. */
+export async function claimsInBackground(base: Base, dataset: Dataset): Promise<Claims> {
+  for (const steps = claimsInSteps(base, dataset); ; await nextTurn()) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/**
+ * Reads the exports under one manifest, one at a time. Whenever a comparison might not give exactly the records and
+ * errors of a whole read, it reads the export whole.
+ */
+export class ExportReader {
+  #kept: KeptExport | null = null;
+
+  constructor(
+    private readonly manifest: Manifest,
+    private readonly scratch: ScratchOptions,
+  ) {}
+
+  /**
+   * Reads the export of an epoch.
+   * @param latestBase returns the base for the claims, which may change during a long read
+   * @throws the errors of `readRecords`
+   */
+  async read(settings: ExportSettings, epoch: number, latestBase: () => Base): Promise<EpochRecords> {
+    const { manifest, scratch } = this;
+    const located = locateExport(settings, manifest.schema, epoch);
+    const { table, isCurrent, expiresAt, expectUnchanged } = located;
+    const path = csvPathOf(table.file);
+    const rules = rulesOf(table.dialect);
+    const version = versionOf(path);
+    const takeCopy = () =>
+      path === null ? null : ExportCopy.of(path, table.dialect, scratch).catch(nullIfRefused);
+    let copy = this.#kept?.rules === rules ? await takeCopy() : null;
+    try {
+      const changed = copy && this.#compare(copy, table.dialect, latestBase());
+      if (changed) {
+        expectUnchanged();
+        const notices = this.#kept!.notices;
+        this.#keep({ copy: copy!, rules, claims: changed, notices });
+        const dated = notices.map((notice) => `when it was last read whole: ${notice}`);
+        return { claims: changed, notices: dated, skipped: 0, isCurrent, expiresAt };
+      }
+      const { dataset, hasIndependentRows, ...diagnostics } = await readLocated(
+        located,
+        { ...settings, scratch },
+        manifest,
+      );
+      const claims = await claimsInBackground(latestBase(), dataset);
+      if (hasIndependentRows) copy ??= await takeCopy();
+      // The copy and the records come from separate reads, between which the file may have changed.
+      const isCopyExact = hasIndependentRows && versionOf(path) === version;
+      this.#keep(copy && isCopyExact ? { copy, rules, claims, notices: diagnostics.notices } : null);
+      return { ...diagnostics, claims };
+    } finally {
+      if (copy !== this.#kept?.copy) copy?.close();
+    }
+  }
+
+  /** Moves the last export's records to another base. If that fails, the next export is read whole. */
+  rebase(base: Base): void {
+    const kept = this.#kept;
+    if (!kept) return;
+    try {
+      this.#kept = { ...kept, claims: rebase(kept.claims, base) };
+    } catch {
+      this.close();
+    }
+  }
+
+  /** Forgets the last export. */
+  close(): void {
+    this.#keep(null);
+  }
+
+  /** Returns the records of an export by comparing it with the last one, or null if it has to be read whole. */
+  #compare(copy: ExportCopy, dialect: Dialect, base: Base): Claims | null {
+    this.rebase(base);
+    const kept = this.#kept;
+    try {
+      const changes = kept && changesBetween(kept.copy, copy, kept.claims, dialect);
+      if (!changes) return null;
+      const claims = changeClaims(kept.claims, changes);
+      expectProvable(this.manifest, claims.records);
+      // An export without records gets a notice.
+      const isEmpty = claims.records.size === 0 && claims.removed.length === base.summary.rows;
+      return isEmpty ? null : claims;
+    } catch (error) {
+      return nullIfRefused(error);
+    }
+  }
+
+  #keep(kept: KeptExport | null): void {
+    this.#kept?.copy.close();
+    this.#kept = kept;
+  }
+}
+
+/** Passes over an error of the input or the disk. The whole read that follows reports it, with the right line. */
+function nullIfRefused(error: unknown): null {
+  if (isConcordatError(error) || error instanceof StorageFault) return null;
+  throw error;
+}
+
+const rulesOf = (dialect: Dialect): string =>
+  JSON.stringify(dialect, (_, value) => (value instanceof Map ? [...value] : value));
+
+/** Returns a text that changes whenever a file is written or replaced. */
+function versionOf(path: string | null): string {
+  const stats = path === null ? undefined : statSync(path, { bigint: true, throwIfNoEntry: false });
+  return [stats?.ino, stats?.size, stats?.ctimeNs].join();
+}

@@ -1,0 +1,342 @@
+/** A bank's table as a feed keeps it up to date. `feed.ts` explains why a whole read and a feed fit together. */
+
+import { EventEmitter, once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Base } from '../../data/base/base.js';
+import {
+  type Claims,
+  changeClaims,
+  differingKeys,
+  type RecordChange,
+  rebase,
+} from '../../data/base/claims.js';
+import { encodeRecord, keyDigest } from '../../data/records/record.js';
+import { rangeOf } from '../../data/schema/key-range.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { scheduledTimeOf } from '../../protocol/barrier/time.js';
+import { counted } from '../../report/text/numbers.js';
+import { type BankError, bankError } from '../service/bank-error.js';
+import type { Feed, FeedChange, FeedStatus } from './feed.js';
+
+/** The memory that waiting changes may take. With more, they are dropped, and the source is read again. */
+const MAX_BUFFERED_BYTES = 2 ** 27;
+/** The approximate memory of a waiting change, apart from its record. */
+const CHANGE_BYTES = 500;
+/** The age that a watermark may have when an epoch is requested, even if the minute has only just begun. */
+const REQUEST_SLACK_MS = 10_000;
+/** The delay before a failed feed is followed again. It doubles up to {@link LAST_RETRY_MS}. */
+const FIRST_RETRY_MS = 1000;
+const LAST_RETRY_MS = 60_000;
+/** The time after which a whole read is taken to hang. */
+const MAX_READ_MS = 3_600_000;
+
+interface TimedChange extends RecordChange {
+  readonly at: number;
+}
+
+/** A whole read of the source that is in progress. */
+interface WholeRead {
+  readonly controller: AbortController;
+  /** The changes that were waiting when it began, and all later ones. It may or may not have seen each of them. */
+  readonly changes: TimedChange[];
+  /** The number of runs that wait for it. */
+  waiting: number;
+}
+
+/** The settings of a {@link FedTable}, and the parts of the node that it uses. */
+export interface FedTableOptions {
+  readonly schema: Schema;
+  /** The time for which a run waits for its watermark before the feed is reported as late. */
+  readonly lateAfterMs: number;
+  /** The time from the end of one whole read to the start of the next. */
+  readonly checkEveryMs: number;
+  readonly maxBufferedBytes?: number;
+  /** Reads the whole source as it is now. */
+  readWhole(signal: AbortSignal): Promise<Claims>;
+  /** Tells the operator and the program of a problem. */
+  report(error: unknown): void;
+}
+
+/**
+ * Buffers the changes of a feed, and applies them up to the cut-off of each run. It reads the whole source at
+ * first, and then at intervals to check the feed. Such a read runs in the background and outlasts runs, because it
+ * may take longer than an epoch.
+ */
+export class FedTable {
+  /** The table as of the last cut-off, or null until the source has been read. */
+  #claims: Claims | null = null;
+  #pending: TimedChange[] = [];
+  #bufferedBytes = 0;
+  /** The time up to which all changes have arrived, or null until the feed has begun. */
+  #watermark: number | null = null;
+  #wholeRead: WholeRead | null = null;
+  /** The error of the last whole read, or its finding of a drift. The feed votes again once a check has passed. */
+  #doubt: { readonly error: unknown } | null = null;
+  /** The watermark that a run has waited for too long. */
+  #overdue: number | null = null;
+  #hasFailed = false;
+  #drifts = 0;
+  #checkTimer: NodeJS.Timeout | undefined;
+  /** Emits `change` whenever something may have happened that a read waits for. */
+  readonly #events = new EventEmitter();
+  readonly #closing = new AbortController();
+  readonly #following: Promise<void>;
+
+  constructor(
+    private readonly feed: Feed,
+    private readonly options: FedTableOptions,
+  ) {
+    this.#following = this.#follow(this.#closing.signal);
+  }
+
+  get status(): FeedStatus {
+    return {
+      watermark: this.#watermark,
+      pending: this.#pending.length,
+      drifts: this.#drifts,
+      problem: this.#problem,
+    };
+  }
+
+  get #problem(): string | null {
+    if (this.#hasFailed) return 'its feed has failed';
+    if (this.#overdue !== null)
+      return `its feed is late: it has not reached ${new Date(this.#overdue).toJSON()}`;
+    return this.#doubt && 'its feed has not passed the last check against its source';
+  }
+
+  /**
+   * Returns the table for a run, once the watermark allows it. A scheduled run gets the changes up to its time, so
+   * all banks make the same cut. A requested run has no such time, and gets all changes that have arrived.
+   * @throws the reason of the signal; the error of a whole read that it waited for; `FEED_DRIFTED`
+   */
+  async read(
+    run: number,
+    base: Base,
+    signal: AbortSignal,
+  ): Promise<{ claims: Claims; isCurrent(): boolean }> {
+    const scheduled = run > 1 ? scheduledTimeOf(run) : 0;
+    const needed = scheduled || this.#watermarkForRequest(run);
+    for (;;) {
+      await this.#awaitWatermark(needed, signal);
+      this.rebase(base);
+      if (this.#claims && !this.#doubt) break;
+      const wholeRead = this.#wholeRead ?? this.#startWholeRead();
+      wholeRead.waiting++;
+      try {
+        while (this.#wholeRead === wholeRead) await this.#change(signal);
+      } finally {
+        wholeRead.waiting--;
+      }
+      if (this.#doubt) throw this.#doubt.error;
+    }
+    const { due, later } = splitAt(this.#pending, scheduled || Number.POSITIVE_INFINITY);
+    const claims = changeClaims(this.#claims!, due);
+    this.#claims = claims;
+    this.#setPending(later);
+    const isCurrent = (): boolean =>
+      this.#claims !== null && !this.#doubt && (scheduled > 0 || this.#pending.length === 0);
+    return { claims, isCurrent };
+  }
+
+  /** Moves the table to another base. If that fails, the source is read again. */
+  rebase(base: Base): void {
+    const claims = this.#claims;
+    try {
+      this.#claims = claims && rebase(claims, base);
+    } catch {
+      this.#reset();
+    }
+  }
+
+  /** Stops following the feed. It does not wait for a whole read. */
+  close(): Promise<void> {
+    this.#closing.abort();
+    this.#reset();
+    return this.#following;
+  }
+
+  async #follow(signal: AbortSignal): Promise<void> {
+    const sink = { push: this.#push.bind(this), reset: this.#reset.bind(this) };
+    for (let delay = FIRST_RETRY_MS; !signal.aborted; delay = Math.min(2 * delay, LAST_RETRY_MS)) {
+      let cause: unknown = new Error('it has ended');
+      try {
+        await this.feed.follow(sink, signal);
+      } catch (error) {
+        cause = error;
+      }
+      if (signal.aborted) return;
+      if (!this.#hasFailed) delay = FIRST_RETRY_MS;
+      this.#hasFailed = true;
+      this.#watermark = null;
+      this.#reset();
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      this.#report({ code: 'FEED_FAILED' }, `the feed has failed: ${reason}`, { cause });
+      await sleep(delay, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  #push(changes: Iterable<FeedChange>, watermark: number): void {
+    const { schema, maxBufferedBytes = MAX_BUFFERED_BYTES } = this.options;
+    for (const { at, values, isRemoved } of changes) {
+      const key = keyDigest(schema, values);
+      if (schema.partition && rangeOf(schema, values) !== schema.partition.index) continue;
+      const change = { at, keyDigest: key, bytes: isRemoved ? null : encodeRecord(schema, values) };
+      this.#pending.push(change);
+      this.#wholeRead?.changes.push(change);
+      this.#bufferedBytes += memoryOf(change);
+      if (this.#bufferedBytes <= maxBufferedBytes) continue;
+      this.#reset();
+      this.#report(
+        { code: 'FEED_OVERFLOW' },
+        'too many changes wait for an epoch, so the source is read again',
+      );
+    }
+    // A watermark in the future would let a feed that dies look quiet until then.
+    this.#watermark = Math.max(this.#watermark ?? 0, Math.min(watermark, Date.now()));
+    this.#hasFailed = false;
+    if (this.#overdue !== null && this.#watermark >= this.#overdue) this.#overdue = null;
+    this.#events.emit('change');
+  }
+
+  /** Forgets the table. The next whole read sees every change that is dropped here. */
+  #reset(): void {
+    clearTimeout(this.#checkTimer);
+    this.#wholeRead?.controller.abort(new DOMException('the records are not needed any more', 'AbortError'));
+    this.#wholeRead = null;
+    this.#claims = null;
+    this.#doubt = null;
+    this.#setPending([]);
+    this.#events.emit('change');
+  }
+
+  #setPending(changes: TimedChange[]): void {
+    this.#pending = changes;
+    this.#bufferedBytes = (this.#wholeRead?.changes ?? changes).reduce(
+      (sum, each) => sum + memoryOf(each),
+      0,
+    );
+  }
+
+  #watermarkForRequest(run: number): number {
+    const now = Date.now();
+    if (this.feed.requestWatermark) return now;
+    return Math.min(run > 1 ? run - (run % 1000) : now, now - REQUEST_SLACK_MS);
+  }
+
+  #hasReached(time: number): boolean {
+    return this.#watermark !== null && this.#watermark >= time;
+  }
+
+  /** Waits until the watermark has reached a time, and reports the feed if that takes too long. */
+  async #awaitWatermark(time: number, signal: AbortSignal): Promise<void> {
+    if (this.#hasReached(time)) return;
+    const timer = setTimeout(() => {
+      this.#overdue = time;
+      const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
+      const needed = new Date(time).toJSON();
+      const reason = `the feed is late: the run needs the watermark ${needed}, and it has ${watermark ?? 'none'}`;
+      this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
+    }, this.options.lateAfterMs);
+    try {
+      this.feed.requestWatermark?.();
+      while (!this.#hasReached(time)) await this.#change(signal);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #startWholeRead(): WholeRead {
+    const read: WholeRead = { controller: new AbortController(), changes: [...this.#pending], waiting: 0 };
+    const end = (doubt: { readonly error: unknown } | null): void => {
+      if (this.#wholeRead !== read) return;
+      clearTimeout(this.#checkTimer);
+      if (doubt) read.controller.abort();
+      this.#wholeRead = null;
+      this.#doubt = doubt;
+      this.#setPending(this.#pending);
+      this.#checkTimer = setTimeout(() => this.#startWholeRead(), this.options.checkEveryMs).unref();
+      // A run that waits throws the error, and its caller reports it.
+      if (doubt && read.waiting === 0) this.options.report(doubt.error);
+      this.#events.emit('change');
+    };
+    const giveUp = (): void =>
+      end({
+        error: bankError(
+          { code: 'FEED_FAILED' },
+          'the feed could not be checked against its source in an hour',
+        ),
+      });
+    clearTimeout(this.#checkTimer);
+    this.#checkTimer = setTimeout(giveUp, MAX_READ_MS).unref();
+    this.#wholeRead = read;
+    this.#readAndCheck(read).then(
+      () => end(null),
+      (error) => end({ error }),
+    );
+    return read;
+  }
+
+  /**
+   * Reads the source, and takes it as the table if there is none or if the feed has drifted from it.
+   * @throws `FEED_DRIFTED`; the errors of `readWhole`
+   */
+  async #readAndCheck({ controller: { signal }, changes }: WholeRead): Promise<void> {
+    let source = await this.options.readWhole(signal);
+    signal.throwIfAborted();
+    const readAt = Date.now();
+    let keys = 0;
+    // The source may be ahead of the feed, so a difference counts only once the feed has caught up with the read.
+    for (let hasAsked = false; this.#claims; hasAsked = true) {
+      source = rebase(source, this.#claims.base);
+      keys = 0;
+      for (const _ of differingKeys(changeClaims(source, changes), changeClaims(this.#claims, this.#pending)))
+        keys++;
+      if (keys === 0) return;
+      if (hasAsked) break;
+      this.feed.requestWatermark?.();
+      while (!this.#hasReached(readAt)) await this.#change(signal);
+      signal.throwIfAborted();
+    }
+    this.#claims = source;
+    this.#pending = [...changes];
+    if (keys === 0) return;
+    this.#drifts++;
+    throw bankError(
+      { code: 'FEED_DRIFTED', keys },
+      `the feed and its source differ in ${counted(keys, 'key')}`,
+    );
+  }
+
+  #report(detail: BankError, message: string, options?: ErrorOptions): void {
+    this.options.report(bankError(detail, message, options));
+  }
+
+  async #change(signal: AbortSignal): Promise<void> {
+    await once(this.#events, 'change', { signal }).catch(() => {});
+    signal.throwIfAborted();
+  }
+}
+
+const memoryOf = ({ bytes }: TimedChange): number => CHANGE_BYTES + (bytes?.length ?? 0);
+
+/** Splits changes at a cut-off. A later change is dropped if its key has a due change that came after it. */
+function splitAt(
+  changes: readonly TimedChange[],
+  cutOff: number,
+): { due: TimedChange[]; later: TimedChange[] } {
+  const due: TimedChange[] = [];
+  const later = new Map<string, TimedChange[]>();
+  const nameOf = (change: TimedChange): string => Buffer.from(change.keyDigest).toString('latin1');
+  for (const change of changes) {
+    if (change.at <= cutOff) {
+      due.push(change);
+      if (later.size > 0) later.delete(nameOf(change));
+      continue;
+    }
+    const name = nameOf(change);
+    if (later.has(name)) later.get(name)!.push(change);
+    else later.set(name, [change]);
+  }
+  return { due, later: [...later.values()].flat() };
+}

@@ -1,0 +1,98 @@
+/** The feed behind `bank.apply`: it checks the changes that a program gives, and passes them on. */
+
+import { numberingRows, rowValues } from '../../data/records/row-loader.js';
+import { isRowObject, type RowInput, readField, type TypesOf } from '../../data/schema/row.js';
+import type { FieldValue, Schema } from '../../data/schema/schema-types.js';
+import type { Value } from '../../data/schema/value.js';
+import { usageError } from '../../system/errors.js';
+import type { Feed, FeedChange, FeedSink } from './feed.js';
+
+/** The key fields of a row, in any form that the library accepts. */
+export type KeyInput<S extends Schema> = {
+  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
+    ? RowInput<S>[Name]
+    : FieldValue | number;
+};
+
+/**
+ * One change to a bank's table, for {@link BankHandle.apply}.
+ *
+ * @category Running a bank
+ * @experimental
+ */
+export type TableChange<S extends Schema = Schema> = (
+  | {
+      /** The whole row that is new, or that replaces the one with its key. */
+      readonly upsert: RowInput<S>;
+    }
+  | {
+      /** The key of the row to remove. Other properties are ignored, and the row need not exist. */
+      readonly remove: KeyInput<S>;
+    }
+) & {
+  /** The time at which the source committed the change. The default is the watermark of the call. */
+  readonly at?: Date | undefined;
+};
+
+const isTime = (time: unknown): time is Date => time instanceof Date && !Number.isNaN(time.getTime());
+
+/**
+ * A feed whose changes the program pushes. It outlives the node's sessions. Changes between two sessions are
+ * dropped, because each session begins with a whole read.
+ */
+export class ProgramFeed implements Feed {
+  #sink: FeedSink | null = null;
+  #watermark: number | null = null;
+
+  follow(sink: FeedSink, signal: AbortSignal): Promise<void> {
+    this.#sink = sink;
+    if (this.#watermark !== null) sink.push([], this.#watermark);
+    return new Promise((resolve) =>
+      signal.addEventListener('abort', () => {
+        if (this.#sink === sink) this.#sink = null;
+        resolve();
+      }),
+    );
+  }
+
+  /** @throws `USAGE_INVALID`, `DATASET_ROW_INVALID`, or the error of the iterable */
+  apply(schema: Schema, changes: Iterable<TableChange>, watermark: Date): void {
+    try {
+      if (!isTime(watermark)) usageError('the watermark must be a valid Date');
+      if (typeof changes !== 'object' || changes === null || !(Symbol.iterator in changes))
+        usageError('the changes must be an array or another iterable');
+      const time = watermark.getTime();
+      const valuesOf = rowValues(schema, {});
+      const checked: FeedChange[] = [];
+      const add = numberingRows((change: TableChange) =>
+        checked.push(checkChange(schema, change, time, valuesOf)),
+      );
+      for (const change of changes) add(change);
+      this.#sink?.push(checked, time);
+      this.#watermark = Math.min(time, Date.now());
+    } catch (error) {
+      // The program may go on after the error, and the bank would then vote without the refused changes.
+      this.#sink?.reset();
+      throw error;
+    }
+  }
+}
+
+function checkChange(
+  schema: Schema,
+  change: TableChange,
+  watermark: number,
+  valuesOf: (row: unknown) => Value[],
+): FeedChange {
+  const { upsert, remove, at, ...others }: Record<string, unknown> = isRowObject(change) ? change : {};
+  if ((upsert === undefined) === (remove === undefined) || Object.keys(others).length > 0)
+    usageError('a change must have either "upsert" or "remove", and may have "at"');
+  if (at !== undefined && !isTime(at)) usageError('"at" must be a valid Date');
+  const time = at?.getTime() ?? watermark;
+  if (upsert !== undefined) return { at: time, values: valuesOf(upsert), isRemoved: false };
+  if (!isRowObject(remove)) return usageError('"remove" must be an object with the fields of the key');
+  const values = schema.fields.map((field, i) =>
+    schema.keyIndexes.includes(i) ? readField(field, remove, true) : null,
+  );
+  return { at: time, values, isRemoved: true };
+}

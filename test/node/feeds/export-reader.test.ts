@@ -1,0 +1,155 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, it, vi } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { ExportReader } from '../../../src/node/feeds/export-reader.js';
+import { readRecords } from '../../../src/node/service/data-source.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { TableLoader } from '../../../src/sources/table/table-loader.js';
+import { definition, recordsOf, schema, sealed } from './tables.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'concordat-exports-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+const source = join(folder, 'bank.csv');
+const parsing = vi.spyOn(TableLoader.prototype, 'add');
+
+/** Returns a function that reads the next export, checks it against a whole read, and says whether it was compared. */
+function exportsOf(under: Schema, dialect: object = {}) {
+  writeFileSync(join(folder, 'bank.dialect.json'), JSON.stringify(dialect));
+  const manifest = { schema: under } as Manifest;
+  const reader = new ExportReader(manifest, { folder, memoryBytes: 2 ** 16 });
+  let base = memoryBases({ schema: under, oprf: null }).empty;
+  let epoch = 0;
+  return async (text: string | Buffer, where: string[] = []): Promise<boolean> => {
+    writeFileSync(source, text);
+    const settings = { bank: 'a', data: { source, skipBadRows: true, where } };
+    const whole = await readRecords(settings, manifest, 0).catch((error: Error) => error);
+    parsing.mockClear();
+    const reading = reader.read(settings, 0, () => base);
+    if (whole instanceof Error) {
+      await expect(reading).rejects.toThrow(whole.message);
+      return false;
+    }
+    const { claims, skipped } = await reading;
+    // A whole read passes arrays of rows to the loader, and the read of an excerpt passes a generator.
+    const wasCompared =
+      parsing.mock.calls.length > 0 && !parsing.mock.calls.some(([rows]) => Array.isArray(rows));
+    expect(recordsOf(claims).join()).toBe(
+      whole.dataset.entries
+        .map(({ bytes }) => toHex(bytes))
+        .sort()
+        .join(),
+    );
+    expect(skipped).toBe(whole.skipped);
+    if (epoch++ % 2 === 0 && whole.dataset.size < 1000) base = sealed(base, whole.dataset);
+    return wasCompared;
+  };
+}
+
+const rowsOf = (count: number, value = (k: number) => `v${k}`) =>
+  Array.from({ length: count }, (_, k) => `${k},${value(k)}`);
+const fileOf = (rows: readonly string[]) => `k,v\n${rows.join('\n')}\n`;
+
+it('any series of exports gives the records and errors of whole reads', async () => {
+  const cells = ['a', 'b', 'é', '"x\ny"', '"x\r\n7,y"', '"q""\n"', 'in"side', '"e\\"\n8,f"', '"a,b"'];
+  const anyRow = fc.oneof(
+    { weight: 12, arbitrary: fc.tuple(fc.nat(400), fc.constantFrom(...cells)).map((row) => row.join()) },
+    {
+      weight: 1,
+      arbitrary: fc.constantFrom(
+        '',
+        ',',
+        '3,v3',
+        '03,v3',
+        'x,bad',
+        '900,"open',
+        '901,"a"b',
+        'k,v',
+        '\ufeff902,a',
+      ),
+    },
+  );
+  const anyEdit = fc.record({
+    at: fc.nat(90),
+    removed: fc.nat(2),
+    added: fc.array(anyRow, { maxLength: 1 }),
+  });
+  const anyExport = fc.record({
+    edits: fc.array(anyEdit, { maxLength: 3 }),
+    end: fc.constantFrom('\n', '\n', '\r\n', '\r'),
+    hasLastEnd: fc.boolean(),
+  });
+  const anyLayout = fc.constantFrom(
+    { dialect: {}, head: ['k,v'], foot: [] },
+    { dialect: { escape: '\\' }, head: ['\ufeff"k",v'], foot: [] },
+    { dialect: { quote: null, where: ['k >= 20'] }, head: ['', 'k,v'], foot: [] },
+    { dialect: { skipLines: 2, footerRows: 1 }, head: ['"made at #', '', 'k,v'], foot: ['total #'] },
+    { dialect: { columns: ['k', 'v'], footerRows: 1, encoding: 'windows-1252' }, head: [], foot: [] },
+  );
+  const anySchema = fc.constantFrom(schema, parseSchema({ ...definition, absence: 'abstain' }));
+  let compared = 0;
+  const anySeries = fc.array(anyExport, { minLength: 4, maxLength: 4 });
+  const property = fc.asyncProperty(
+    anySchema,
+    anyLayout,
+    anySeries,
+    async (under, { dialect, head, foot }, series) => {
+      const read = exportsOf(under, dialect);
+      for (const [epoch, { edits, end, hasLastEnd }] of series.entries()) {
+        const rows = rowsOf(80);
+        for (const { at, removed, added } of edits) rows.splice(at, removed, ...added);
+        const text =
+          [...head, ...rows, ...foot].join(end).replaceAll('#', `${epoch}`) + (hasLastEnd ? end : '');
+        if (await read(text)) compared++;
+      }
+    },
+  );
+  await fc.assert(property, { numRuns: 60, seed: 1 });
+  expect(compared).toBeGreaterThan(20);
+}, 60_000);
+
+it('finds changes in an export of several blocks, whose rows span lines', async () => {
+  const read = exportsOf(schema);
+  const rows = rowsOf(5000, (k) => `"${'x'.repeat(220)}\n${k + 1},y"`);
+  await read(fileOf(rows));
+  const changed = rows.map((row, k) => (k % 500 === 0 ? `${k},new` : row)).slice(3);
+  expect(await read(fileOf(changed))).toBe(true);
+  expect(await read(fileOf([...changed, '100,again']))).toBe(false);
+});
+
+it('reads the whole export whenever a row depends on others, or the rules change', async () => {
+  const rows = rowsOf(50);
+  const numbered = parseSchema({
+    ...definition,
+    key: ['k', 'n'],
+    occurrence: 'n',
+    fields: { ...definition.fields, n: { type: 'integer' } },
+  });
+  const readNumbered = exportsOf(numbered);
+  expect([await readNumbered(fileOf([...rows, '1,z'])), await readNumbered(fileOf(rows.slice(2)))]).toEqual([
+    false,
+    false,
+  ]);
+
+  const read = exportsOf(parseSchema({ ...definition, absence: 'abstain' }));
+  await read(fileOf([...rows, rows[0]!]));
+  expect(await read(fileOf(rows)), 'a copy was removed').toBe(false);
+  expect(await read(fileOf(rows.slice(1)))).toBe(true);
+  expect(await read(fileOf(rows), ['k < 9']), 'another selection').toBe(false);
+  expect(await read(`K,v\n${rows.join('\n')}`, ['k < 9']), 'another header').toBe(false);
+  await read(fileOf([...rows, '60,Ã©']));
+  expect(await read(Buffer.from(fileOf([...rows, '60,é']), 'latin1')), 'another encoding').toBe(false);
+});
+
+it('refuses signs that an unchanged row contradicts', async () => {
+  const amounts = parseSchema({ ...definition, fields: { k: { type: 'integer' }, v: { type: 'integer' } } });
+  const read = exportsOf(amounts, { debits: { v: 'debit' } });
+  await read('k,v,debit\n1,,5\n');
+  expect(await read('k,v,debit\n1,,5\n2,,6\n')).toBe(true);
+  expect(await read('k,v,debit\n1,,5\n2,,-6\n')).toBe(false);
+});
