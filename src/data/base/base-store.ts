@@ -62,7 +62,12 @@ export class PagedBaseStore implements BaseStore {
   #empty: StoredBase | undefined;
   #receiver: BaseReceiver | null = null;
 
-  constructor({ schema, oprf }: WireRecordFormat, pages: PageStore) {
+  /** @param siblings the pages of stores of the same format, from which this one may copy its first base */
+  constructor(
+    { schema, oprf }: WireRecordFormat,
+    pages: PageStore,
+    private readonly siblings: readonly PageStore[] = [],
+  ) {
     this.#format = { schema, oprf };
     this.#pages = pages;
     this.#versions = new Versions(pages);
@@ -137,12 +142,27 @@ export class PagedBaseStore implements BaseStore {
     const secret = nextSecret(parent.state, changes);
     return (
       this.#named(secretName(secret)) ??
+      this.#copyFromSibling(secret) ??
       this.#write(parent, saltKeyOf(secret), (writer) => {
         writeSentinel(writer, secret);
         writeChanges(this.#format, writer, changes, parent.suspended);
         return writer.finish();
       })
     );
+  }
+
+  /** Returns a copy of the base with this secret, if this store is empty and a sibling has only that base. */
+  #copyFromSibling(secret: Uint8Array): Base | null {
+    const sibling = this.siblings.find(
+      (pages) => pages.lookUp(secretName(secret)) !== null && new Versions(pages).last === 1,
+    );
+    if (!sibling || this.#versions.last > 0) return null;
+    this.#pages.transaction(() => {
+      this.#versions.copyFirst(sibling);
+      for (const name of namesOf(decodeState(this.#versions.get(1)!.description)))
+        this.#pages.setName(name, 1);
+    });
+    return this.#numbered(1);
   }
 
   #stage(from: number, leaves: readonly Uint8Array[]): void {
@@ -243,3 +263,16 @@ const namesOf = ({ root, secret }: BaseState): Uint8Array[] => [rootName(root), 
 /** Returns a store that keeps its bases in memory. */
 export const memoryBases = (format: WireRecordFormat): BaseStore =>
   new PagedBaseStore(format, new MemoryPageStore());
+
+/**
+ * Returns a function that creates stores in memory for the banks of one process. Each store has only the bases that its
+ * bank made or received. But when several make the same first base, only one hashes it, and they share its bytes.
+ */
+export function siblingBases(format: WireRecordFormat): () => BaseStore {
+  const siblings: PageStore[] = [];
+  return () => {
+    const pages = new MemoryPageStore();
+    siblings.push(pages);
+    return new PagedBaseStore(format, pages, siblings);
+  };
+}

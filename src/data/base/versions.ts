@@ -143,6 +143,12 @@ export class Versions {
     this.store.put(pagesOf(table), NEWEST, numbers(number));
   }
 
+  /** Fills an empty store with the pages of another store, which must have exactly one version. */
+  copyFirst(from: PageStore): void {
+    for (const space of [CATALOG, pagesOf(1)])
+      for (const key of from.keys(space)) this.store.put(space, key, from.get(space, key)!);
+  }
+
   /** Deletes the versions before this one, and calls `onDelete` with the description of each. */
   pruneBefore(kept: number, onDelete: (description: Uint8Array) => void): void {
     const { first, last } = this.#range();

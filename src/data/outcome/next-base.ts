@@ -6,7 +6,7 @@ import type { Base, BaseRow, DecidedRecord } from '../base/base.js';
 import type { Claims } from '../base/claims.js';
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import type { Dataset } from '../records/dataset.js';
-import { writeRecord } from '../records/record.js';
+import { MAX_RECORD_BYTES, writeRecord } from '../records/record.js';
 import { DIGEST } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
@@ -71,6 +71,8 @@ export class BaseChanges {
 
 /** Merges two lists in key-digest order, without keeping an object for any record of the dataset. */
 function* mergeRecords({ store, rows }: Dataset, others: readonly DecidedRecord[]): Generator<DecidedRecord> {
+  // Allocating the bytes of each record would take longer than hashing them.
+  const buffer = new Uint8Array(MAX_RECORD_BYTES);
   let next = 0;
   for (const row of rows) {
     const { first, keyDigests } = store.digestsAround(row);
@@ -78,7 +80,7 @@ function* mergeRecords({ store, rows }: Dataset, others: readonly DecidedRecord[
     const keyDigest = keyDigests.subarray(at, at + DIGEST);
     while (next < others.length && compareBytes(others[next]!.keyDigest, keyDigest) < 0)
       yield others[next++]!;
-    const bytes = store.bytes(row);
+    const bytes = buffer.subarray(0, store.write(row, buffer, 0));
     const oprfElement = store.oprfElements?.(row)?.subarray(0, OPRF_ELEMENT_LENGTH);
     yield oprfElement ? { keyDigest, bytes, oprfElement } : { keyDigest, bytes };
   }

@@ -5,6 +5,7 @@
 // There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those, and reuses the other
 // files of this folder.
 import { decode } from '../../crypto/encoding/encoding.js';
+import { siblingBases } from '../../data/base/base-store.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { nextTurn } from '../../data/records/row-loader.js';
 import { Bank } from '../bank.js';
@@ -150,12 +151,14 @@ export async function runLocally(
     : { datasets: plain };
   const work = banks.map((): SignatureCounts => ({ signatures: 0, verifications: 0 }));
   const incarnations = random.fork('lives');
+  const createBases = siblingBases(manifest);
   const cores = secrets.map(
     (secret, index) =>
       new Bank({
         manifest,
         index,
         secrets: secret,
+        bases: createBases(),
         suite: countingSuite(suite, work[index]!),
         incarnation: incarnations.bytes(INCARNATION_LENGTH),
       }),

@@ -1,3 +1,4 @@
+import type { BaseStore } from '../../data/base/base.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
@@ -33,6 +34,8 @@ export interface BankNodeOptions {
   readonly chain: ChainState;
   /** The number of sealed epochs kept for banks that catch up, at least 2. By default all are kept. */
   readonly keepEpochs?: number | undefined;
+  /** The bank's empty store of bases. By default it is a new one in memory. */
+  readonly bases?: BaseStore;
   /** The dataset of the first epoch. */
   readonly dataset: Dataset;
   /** Whether the bank does not start the first epoch by itself. */
@@ -87,7 +90,7 @@ export class BankNode extends Host {
     super(options.crashes, options.mayCrash);
     const { create, tools, adversary, manifest, chain, dataset } = options;
     this.#dataset = dataset;
-    this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs);
+    this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs, options.bases);
     this.#bank = create({ bases: this.#store.bases });
     this.#started = chain.epoch - 1;
     this.#byzantineCore = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;

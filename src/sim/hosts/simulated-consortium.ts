@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { siblingBases } from '../../data/base/base-store.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
@@ -165,6 +166,7 @@ export class SimulatedConsortium {
     this.#read = createMessageReader(manifest.size);
     const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
+    const createBases = siblingBases(manifest);
     this.#nodes = secrets.map((secret, index) => {
       const adversary = adversaries.get(index) ?? null;
       return new BankNode({
@@ -172,6 +174,7 @@ export class SimulatedConsortium {
         manifest,
         chain,
         keepEpochs: options.keepEpochs,
+        bases: createBases(),
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,

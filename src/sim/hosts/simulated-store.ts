@@ -34,9 +34,10 @@ export class SimulatedStore {
     private readonly manifest: Manifest,
     private readonly initialChain: ChainState,
     private readonly keepEpochs = Infinity,
+    bases = memoryBases(manifest),
   ) {
     this.#chain = initialChain;
-    this.#bases = memoryBases(manifest);
+    this.#bases = bases;
   }
 
   /** The store of bases. It survives a crash, and is lost with the disk. */

@@ -11,7 +11,6 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import { sortedRows } from '../../data/outcome/result.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -403,25 +402,25 @@ export class InvariantChecker {
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#alarm('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
-      const rows = distinct.canonical(sortedRows(outcome));
+      const rows = distinct.rowsOf(bank, outcome);
       const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
       for (const fault of distinct.checkOnce(rows, whole === true, judge))
         this.#alarm('result', `${this.#name(bank)} ${fault}`);
       for (const fault of request ? checkBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
         this.#alarm('breaks', `${this.#name(bank)} ${fault}`);
     }
-    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth);
+    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth, distinct);
   }
 
   /**
    * Checks that all honest banks decide disputed keys identically. Equal result roots alone would not prove
    * this.
    */
-  #checkSameDecisions({ keys }: GroundTruth): void {
+  #checkSameDecisions({ keys }: GroundTruth, { results }: DistinctRows): void {
+    if (results.length < 2) return;
     let first: { readonly bank: number; readonly rows: string } | null = null;
-    for (const [bank, { outcome }] of this.#sealed) {
-      if (!outcome) continue;
-      const disputed = sortedRows(outcome).flatMap(({ keyDigest, values }) => {
+    for (const { bank, rows: all } of results) {
+      const disputed = all.flatMap(({ keyDigest, values }) => {
         const key = toHex(keyDigest);
         const text = values.map((value) => `${typeof value} ${value}`);
         return keys.get(key)?.class === 'disputed' ? [[key, ...text].join('\0')] : [];

@@ -1,5 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { BaseRow } from '../../data/base/base.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
+import { type Result, sortedRows } from '../../data/outcome/result.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Value } from '../../data/schema/value.js';
 import { type CheckerFacts, nameKey } from './facts.js';
@@ -172,35 +174,44 @@ export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
   return decided;
 }
 
-/** Returns whether two results have the same rows in the same order. */
-const areEqual = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =>
-  a.length === b.length &&
-  a.every(({ keyDigest, values }, i) => {
-    const other = b[i]!;
-    if (keyDigest !== other.keyDigest && !equalBytes(keyDigest, other.keyDigest)) return false;
-    return (
-      values === other.values ||
-      (values.length === other.values.length && values.every((value, f) => value === other.values[f]))
-    );
+/** Returns whether two results store the same rows in the same order. It compares the rows, and trusts no root. */
+function haveSameRows(a: Result, b: Result): boolean {
+  const others = b.base.rows()[Symbol.iterator]();
+  for (const row of a.base.rows()) {
+    const other: BaseRow | undefined = others.next().value;
+    if (!other || row.isSuspended !== other.isSuspended) return false;
+    if (!equalBytes(row.keyDigest, other.keyDigest) || !equalBytes(row.bytes, other.bytes)) return false;
+  }
+  if (!others.next().done || a.list.rows.length !== b.list.rows.length) return false;
+  return a.list.rows.every(({ keyDigest, values }, i) => {
+    const other = b.list.rows[i]!;
+    return equalBytes(keyDigest, other.keyDigest) && values.every((value, f) => value === other.values[f]);
   });
+}
 
 /**
  * Deduplicates the results of an epoch's banks. Honest banks normally have the same result, which then needs
  * to be checked only once.
  */
 export class DistinctRows {
-  readonly #lists: (readonly OutcomeRow[])[] = [];
+  /** The distinct results so far, each with its decoded rows and the first bank that had it. */
+  readonly results: {
+    readonly bank: number;
+    readonly result: Result;
+    readonly rows: readonly OutcomeRow[];
+  }[] = [];
   readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
 
-  /** Returns the first list seen with the same rows, which may be `rows` itself. */
-  canonical(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
-    const alike = this.#lists.find((list) => areEqual(list, rows));
-    if (!alike) this.#lists.push(rows);
-    return alike ?? rows;
+  /** Returns the rows of a bank's result in key-digest order. Results with the same rows give the same list. */
+  rowsOf(bank: number, result: Result): readonly OutcomeRow[] {
+    const alike = this.results.find((each) => haveSameRows(each.result, result));
+    const rows = alike?.rows ?? sortedRows(result);
+    if (!alike) this.results.push({ bank, result, rows });
+    return rows;
   }
 
   /**
-   * Returns the cached result of `check` for a list returned by {@link canonical}.
+   * Returns the cached result of `check` for a list returned by {@link rowsOf}.
    * @param opened whether all versions were opened to the bank, which makes the check stricter
    */
   checkOnce(rows: readonly OutcomeRow[], opened: boolean, check: () => readonly string[]): readonly string[] {

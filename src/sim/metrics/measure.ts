@@ -3,7 +3,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { type OutcomeRow, type Result, sortedRows } from '../../data/outcome/result.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { encodeRecord, keyDigest, partialRecordCodec } from '../../data/records/record.js';
 import { agree } from '../../data/resolve/claims.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -26,15 +26,19 @@ export interface MeasureContext {
   readonly truth: Dataset | null;
 }
 
-/** Returns the figures of one epoch, with the lower bound and the accuracy. */
+/**
+ * Returns the figures of one epoch, with the lower bound and the accuracy.
+ * @param bounds the {@link lowerBounds} of the epoch, if the caller has them
+ */
 export function measureEpoch(
   record: EpochRecord,
   { manifest, honest, truth }: MeasureContext,
+  bounds = lowerBounds(record, honest),
 ): EpochReport & { readonly lowerBoundBytes: number } {
   return {
     ...epochReport(record, manifest, honest),
-    lowerBoundBytes: lowerBounds(record, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
-    ...accuracyOf(rowsOf(outcomeOf(record, honest)), truth),
+    lowerBoundBytes: bounds.reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0),
+    ...(truth && accuracyOf(rowsOf(outcomeOf(record, honest)), truth)),
   };
 }
 
@@ -42,17 +46,19 @@ export function measureEpoch(
 export function lowerBounds(record: EpochRecord, honest: readonly number[]): (number | null)[] {
   const { datasets } = record;
   const bounds = datasets.map((_, bank) => (honest.includes(bank) ? 0 : null));
-  const schema = datasets[0]!.schema;
-  for (const row of rowsOf(outcomeOf(record, honest))) {
-    let encoded: Uint8Array | null = null;
+  const outcome = outcomeOf(record, honest);
+  if (!outcome) return bounds;
+  const count = (keyDigest: Uint8Array, bytes: Uint8Array): void => {
+    // Simulated banks share the entries of equal records, which spares most comparisons.
+    let right: Entry | undefined;
     for (const bank of honest) {
-      const held = datasets[bank]!.get(row.keyDigest);
-      // Simulated banks share the arrays of equal records, which spares most encodings.
-      if (held && held.values === row.values) continue;
-      encoded ??= encodedRow(schema, row);
-      if (!held || !equalBytes(held.bytes, encoded)) bounds[bank]! += encoded.length;
+      const held = datasets[bank]!.get(keyDigest);
+      if (held && (held === right || equalBytes(held.bytes, bytes))) right = held;
+      else bounds[bank]! += bytes.length;
     }
-  }
+  };
+  for (const row of outcome.base.rows()) if (!row.isSuspended) count(row.keyDigest, row.bytes);
+  for (const row of outcome.list.rows) count(row.keyDigest, encodedRow(datasets[0]!.schema, row));
   return bounds;
 }
 

@@ -131,6 +131,8 @@ export class ConsortiumRun {
   readonly #recorder: TimelineRecorder;
   readonly #byEpoch: EpochReport[] = [];
   #last: EpochRecord | null = null;
+  /** Each bank's lower bound in the last epoch, if the baseline is measured. */
+  #lowerBounds: (number | null)[] = [];
   #delivered = 0;
 
   /** @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other */
@@ -193,8 +195,11 @@ export class ConsortiumRun {
     const last = this.consortium.runEpoch(this.#last ? banks.map(({ dataset }) => dataset) : undefined);
     const honest = this.#present(last);
     this.#last = last;
+    if (baseline) this.#lowerBounds = lowerBounds(last, honest);
     this.#byEpoch.push(
-      baseline ? measureEpoch(last, { manifest, honest, truth }) : epochReport(last, manifest, honest),
+      baseline
+        ? measureEpoch(last, { manifest, honest, truth }, this.#lowerBounds)
+        : epochReport(last, manifest, honest),
     );
     return last;
   }
@@ -212,7 +217,7 @@ export class ConsortiumRun {
       startedAt: this.#startedAt,
     };
     const measured =
-      options.baseline === false ? null : measureBaseline(options, last, this.#present(last), this.#seed);
+      options.baseline === false ? null : measureBaseline(options, last, this.#lowerBounds, this.#seed);
     const plain = dryRunReport(run, [...this.#byEpoch]);
     const report: Report = {
       ...plain,
@@ -254,7 +259,7 @@ export function runConsortium(options: RunOptions): Run {
 function measureBaseline(
   options: RunOptions,
   last: EpochRecord,
-  honest: readonly number[],
+  bounds: readonly (number | null)[],
   seed: number | Uint8Array,
 ) {
   options.onProgress?.('measuring naive broadcast on the same data');
@@ -269,7 +274,7 @@ function measureBaseline(
   const { messages, bytes, traffic } = runNaive(broadcast());
   return {
     naive: { messages, bytes, compressedBytes: compressedNaiveBytes(broadcast(), options.compress) },
-    perBank: lowerBounds(last, honest).map((lowerBoundBytes, bank) => ({
+    perBank: bounds.map((lowerBoundBytes, bank) => ({
       naiveBytes: traffic.sent[bank]!.bytes + traffic.received[bank]!.bytes,
       lowerBoundBytes,
     })),

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { compareBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { rootOfLeaves } from '../../../src/crypto/merkle/layers.js';
 import type { Base, BaseRow } from '../../../src/data/base/base.js';
-import { memoryBases, PagedBaseStore } from '../../../src/data/base/base-store.js';
+import { memoryBases, PagedBaseStore, siblingBases } from '../../../src/data/base/base-store.js';
 import { AT, digestAt, entryOfLeaf, hashEncodedLeaves } from '../../../src/data/base/leaf.js';
 import { isLeafOf, opensGap, opensRow } from '../../../src/data/base/opening.js';
 import { MemoryPageStore } from '../../../src/data/base/page-store.js';
@@ -36,6 +36,26 @@ function checkDifferences(earlier: Table, later: Table): void {
   );
   expect(found.sort()).toEqual(expected.sort());
 }
+
+describe('sibling stores', () => {
+  it('share the bytes of an equal first base, and are otherwise independent', () => {
+    const create = siblingBases(SHARED);
+    const stores = [create(), create(), create()];
+    const [first, second] = stores
+      .slice(0, 2)
+      .map(({ empty }) => new Table(empty).apply({ put: range(0, 40) }));
+    const bufferOf = ({ base }: Table) => [...base.rows()][0]!.bytes.buffer;
+    expect(bufferOf(second!)).toBe(bufferOf(first!));
+    expect(stores[2]!.get(first!.base.summary.root)).toBeNull();
+
+    const later = first!.apply({ put: [1], amount: 5, remove: [2] });
+    stores[0]!.pruneBefore(later.base.summary.root);
+    expect(stores[1]!.get(later.base.summary.root)).toBeNull();
+    checkTree(second!);
+    checkTree(second!.apply({ put: [50] }));
+    checkTree(new Table(stores[2]!.empty).apply({ put: range(0, 40) }));
+  });
+});
 
 describe('a store of bases', () => {
   const ids = fc.oneof(
