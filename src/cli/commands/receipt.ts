@@ -1,3 +1,4 @@
+import { openBaseStore, TEMPORARY } from '../../node/storage/base-store.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -27,7 +28,7 @@ import { PROOFS_FILE } from '../../report/matching/proofs-file.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';
-import { readJson } from '../../system/input.js';
+import { readJson, sizeOfInput } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
 import { issueMatchReceipt } from '../match-receipt.js';
 import { repeated, wholeNumber } from '../options.js';
@@ -73,6 +74,9 @@ export function define(command: Command): void {
       return issue(folder, { ...flags, key });
     });
 }
+
+/** The size in bytes of a tree file above which its base is rebuilt on disk. */
+const MAX_TREE_IN_MEMORY = 2 ** 25;
 
 interface ReceiptFlags {
   readonly key: readonly string[];
@@ -120,11 +124,12 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const transcript = flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined;
   // A node's folder refers to its store, whereas any other has the whole tree.
   const stored = existsSync(join(folder, LIST_FILE)) ? openResultFolder(folder, manifest) : null;
+  const scratch = !stored && sizeOfInput(treeFile) > MAX_TREE_IN_MEMORY ? openBaseStore(TEMPORARY, manifest) : null;
   let receipt: ReceiptDocument;
   try {
     const result = stored
       ? stored.results.get(stored.file.result)
-      : readTree(manifest, seal, treeFile, memoryBases(manifest));
+      : readTree(manifest, seal, treeFile, scratch ?? memoryBases(manifest));
     const issuer = asVerification(
       folder,
       () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
@@ -132,6 +137,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     receipt = await receiptFor(issuer, flags, transcript);
   } finally {
     stored?.results.close();
+    scratch?.close();
   }
   const { json } = describeReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));

@@ -34,18 +34,7 @@ function layersOver(hashes: Uint8Array[]): Uint8Array[][] {
   return new Layers(hashes, pairHash, { concatenator: (pair) => pair }).getLayers();
 }
 
-/** Returns the siblings from leaf `index` up to the root of these layers. A promoted node has no sibling. */
-function siblings(layers: Uint8Array[][], index: number): Uint8Array[] {
-  const path: Uint8Array[] = [];
-  for (const [height, layer] of layers.entries()) {
-    const node = Math.floor(index / 2 ** height);
-    const sibling = layer[node % 2 === 1 ? node - 1 : node + 1];
-    if (sibling) path.push(Uint8Array.from(sibling));
-  }
-  return path;
-}
-
-/** The height of a bucket: a subtree over 2^10 consecutive leaves, whose inner nodes are not stored. */
+/** The height of a bucket: a subtree over 2^10 consecutive leaves, whose inner nodes are only cached. */
 const BUCKET_HEIGHT = 10;
 
 /**
@@ -54,6 +43,9 @@ const BUCKET_HEIGHT = 10;
  * million leaves.
  */
 const BUCKET = 2 ** BUCKET_HEIGHT;
+
+/** The number of buckets whose inner nodes are cached, at 64 kB each. The proofs of a smaller tree need no hashing. */
+const CACHED_BUCKETS = 64;
 
 /** A source that computes leaf hashes on demand, so that the tree need not store them. */
 export interface LeafSource {
@@ -66,14 +58,15 @@ export interface LeafSource {
 /**
  * A Merkle tree of RFC 6962 §2.1 (also RFC 9162 §2.1.1) over leaf hashes. It stores a copy of the leaves,
  * unless they come from a {@link LeafSource}, and the nodes above each bucket of 1,024 leaves. Creating a
- * proof rehashes the leaf's bucket.
+ * proof rehashes the leaf's bucket, unless it is among the 64 that were hashed last.
  */
 export class MerkleTree {
   /** The number of leaves. */
   readonly size: number;
   readonly #source: LeafSource;
   readonly #top: Uint8Array[][];
-  #opened: { readonly bucket: number; readonly layers: Uint8Array[][] } | undefined;
+  /** The layers of the buckets that were hashed last, oldest first. Each layer is its concatenated nodes. */
+  readonly #buckets = new Map<number, Uint8Array[]>();
 
   /**
    * Builds the tree.
@@ -86,12 +79,8 @@ export class MerkleTree {
     this.#source = sourceOf(leafHashes);
     this.size = this.#source.size;
     const roots = new Uint8Array(HASH_LENGTH * Math.ceil(this.size / BUCKET));
-    // Hash four buckets at a time, layer by layer. Buckets are aligned, so no pair crosses a boundary.
-    for (let bucket = 0; bucket * BUCKET < this.size; bucket += 4) {
-      let nodes = this.#leaves(bucket, 4);
-      for (let height = 0; height < BUCKET_HEIGHT; height++) nodes = layerAbove(nodes);
-      roots.set(nodes, HASH_LENGTH * bucket);
-    }
+    for (let bucket = 0; bucket * BUCKET < this.size; bucket++)
+      roots.set(this.#open(bucket)[BUCKET_HEIGHT]!, HASH_LENGTH * bucket);
     this.#top = layersOver(split(roots));
   }
 
@@ -101,20 +90,25 @@ export class MerkleTree {
   }
 
   /**
-   * Returns the audit path of the leaf at `index` (RFC 6962 §2.1.1). The most recently used bucket is cached,
-   * so consecutive calls for nearby indices are cheap.
+   * Returns the audit path of the leaf at `index` (RFC 6962 §2.1.1).
    * @throws {@link MerkleError} `MERKLE_INDEX_OUT_OF_RANGE`.
    */
   proof(index: number): Uint8Array[] {
     expectIndex(index, this.size);
-    const bucket = Math.floor(index / BUCKET);
-    return [...siblings(this.#open(bucket), index % BUCKET), ...siblings(this.#top, bucket)];
+    const path: Uint8Array[] = [];
+    for (let height = 0; 2 ** height < this.size; height++) {
+      const node = Math.floor(index / 2 ** height);
+      const sibling = node % 2 === 1 ? node - 1 : node + 1;
+      // A promoted node has no sibling.
+      if (sibling * 2 ** height < this.size) path.push(this.#node({ height, node: sibling }));
+    }
+    return path;
   }
 
   /**
    * Returns one proof for several leaves, for {@link verifyMultiproof}: the roots of the largest subtrees
    * that contain none of them, from left to right. It is empty if all leaves are requested. Each bucket with
-   * a requested leaf is rehashed.
+   * a requested leaf is rehashed, unless it is cached.
    * @param indices strictly ascending, at least one
    * @throws {@link MerkleError} `MERKLE_INDICES_EMPTY`, `MERKLE_INDEX_OUT_OF_RANGE` or
    * `MERKLE_INDICES_NOT_ASCENDING`.
@@ -135,27 +129,28 @@ export class MerkleTree {
     return consistencyPath(oldSize, this.size).map((position) => this.#node(position));
   }
 
-  /**
-   * Returns a copy of the node at a position that a proof needs. Even a partly filled bucket has a layer at
-   * that height, because such a node has a sibling or covers a complete subtree.
-   */
+  /** Returns a copy of the node at a position that a proof needs. */
   #node({ height, node }: NodePosition): Uint8Array {
     if (height >= BUCKET_HEIGHT) return Uint8Array.from(this.#top[height - BUCKET_HEIGHT]![node]!);
     const perBucket = 2 ** (BUCKET_HEIGHT - height);
-    return Uint8Array.from(this.#open(Math.floor(node / perBucket))[height]![node % perBucket]!);
+    const at = HASH_LENGTH * (node % perBucket);
+    return this.#open(Math.floor(node / perBucket))[height]!.slice(at, at + HASH_LENGTH);
   }
 
-  #open(bucket: number): Uint8Array[][] {
-    if (this.#opened?.bucket !== bucket) this.#opened = { bucket, layers: this.#layers(bucket) };
-    return this.#opened.layers;
+  /** Returns the layers of a bucket, from its leaves to its root. */
+  #open(bucket: number): Uint8Array[] {
+    const cached = this.#buckets.get(bucket);
+    if (cached) return cached;
+    // The leaves are copied, because a source may reuse its buffer.
+    const layers: Uint8Array[] = [new Uint8Array(this.#leaves(bucket))];
+    for (let height = 0; height < BUCKET_HEIGHT; height++) layers.push(layerAbove(layers[height]!));
+    if (this.#buckets.size === CACHED_BUCKETS) this.#buckets.delete(this.#buckets.keys().next().value!);
+    this.#buckets.set(bucket, layers);
+    return layers;
   }
 
-  #layers(bucket: number): Uint8Array[][] {
-    return layersOver(split(this.#leaves(bucket, 1)));
-  }
-
-  #leaves(bucket: number, buckets: number): Uint8Array {
-    const expected = Math.min(buckets * BUCKET, this.size - bucket * BUCKET);
+  #leaves(bucket: number): Uint8Array {
+    const expected = Math.min(BUCKET, this.size - bucket * BUCKET);
     const leaves = this.#source.leaves(bucket * BUCKET, expected);
     const got = leaves.length / HASH_LENGTH;
     return got === expected ? leaves : merkleError({ code: 'MERKLE_LEAVES_WRONG_COUNT', expected, got });

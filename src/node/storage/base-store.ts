@@ -162,6 +162,9 @@ export function isDiskFailure(error: unknown): boolean {
   return [10, 13].includes(errcode & 0xff) || isDiskFailure(error.cause);
 }
 
+/** The path for which SQLite creates a private temporary file without a name, which not even a crash leaves behind. */
+export const TEMPORARY = '';
+
 /**
  * Opens a file of bases, and creates it unless `readOnly` is set. Its folder must exist. One process may write, and
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
@@ -191,7 +194,7 @@ export function openBaseStore(
     open?.close();
   };
   try {
-    if (!readOnly) createPrivately(path);
+    if (!readOnly && path !== TEMPORARY) createPrivately(path);
     database = new DatabaseSync(path, { readOnly });
     if (!prepareFile(database, format, readOnly)) {
       const what = 'not a store of tables with this schema and profile';

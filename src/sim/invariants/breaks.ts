@@ -117,6 +117,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
     if (!own) return;
     const isShown = Boolean(request.versions.get(row)?.[version - 1]) || place === request.self;
     facts.schema.fields.forEach((field, f) => {
+      if (!differs(subject, f, own)) return;
       const isReported =
         named('field', field.name).has(bank) || (!isShown && named('record', null).has(bank));
       // An undisclosed version is reported as a whole record, or its holder is on a hidden side of another
@@ -126,7 +127,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
         breaks.some(({ sides }) =>
           sides.some(({ holds, banks }) => holds === 'hidden' && banks.includes(bank)),
         );
-      if (differs(subject, f, own) && !isReported && !isHidden)
+      if (!isReported && !isHidden)
         faults.push(`does not say that ${bank} differs in ${field.name}`);
     });
   });

@@ -60,6 +60,8 @@ export class GroundTruth {
    * inputs.
    */
   readonly keys: ReadonlyMap<string, TrueKey>;
+  /** The entries of {@link keys} that have a row in the conflict table. */
+  readonly contested: readonly (readonly [string, TrueKey])[];
   /** The key digest (hex) for each row id (hex), as far as the honest banks' records reveal it. */
   readonly keyOfRow: ReadonlyMap<string, string>;
   /** The ids (hex) of the rows that stay closed. */
@@ -98,15 +100,18 @@ export class GroundTruth {
         ? held.map((own, place) => (isTrusted[place] ? own : claimOf(row, held, isTrusted, place)))
         : held;
       const standing = classifyKey(claimed, facts);
-      const isHeldByReporter = [...requests.keys()].some((bank) => claimed[inputs.indexOf(bank)]);
-      if (table && isHeldByReporter && !row && standing.class !== 'unanimous')
+      const isHeldByReporter = () => [...requests.keys()].some((bank) => claimed[inputs.indexOf(bank)]);
+      if (table && !row && standing.class !== 'unanimous' && isHeldByReporter())
         wrong.push(`the table conceals ${nameKey(key)}`);
       const closed = row !== null && this.closed.has(toHex(row.id));
       if (closed && standing.class === 'settled' && standing.support > 2 * facts.faults)
         wrong.push(`the table closes ${nameKey(key)}, which is settled`);
-      keys.set(key, { ...standing, held: claimed, entries, row, closed });
+      // Spreading `standing` would take longer than all the checks above.
+      const { class: keyClass, winner, support, exists } = standing;
+      keys.set(key, { class: keyClass, winner, support, exists, held: claimed, entries, row, closed });
     }
     this.keys = keys;
+    this.contested = [...keys].filter(([, { row }]) => row !== null);
     this.faults = wrong;
   }
 }
@@ -117,11 +122,11 @@ export function classifyKey(
   { faults, schema }: Pick<CheckerFacts, 'faults' | 'schema'>,
 ): ExpectedClassification {
   const { absence, fields } = schema;
+  if (held[0] && held.every((version) => version === held[0]))
+    return { class: 'unanimous', winner: held[0], support: held.length, exists: true };
   const abstains = fields.some(({ empty }) => empty === 'abstain');
   const support = new Map<string | null, number>();
   for (const version of held) support.set(version, (support.get(version) ?? 0) + 1);
-  if (support.size === 1 && held[0] !== null)
-    return { class: 'unanimous', winner: held[0]!, support: held.length, exists: true };
   const holders = held.length - (support.get(null) ?? 0);
   const exists = existenceOf(held.length, holders, faults, absence);
   const votes = absence === 'vote' ? held.length : holders;
@@ -226,16 +231,22 @@ function heldKeys(
   inputs: readonly number[],
   counts: (place: number) => boolean,
 ) {
-  const names = new Map<Entry, { key: string; digest: string }>();
-  const keys = new Map<string, { held: (string | null)[]; entries: Map<string, Entry> }>();
+  type Holders = { held: (string | null)[]; entries: Map<string, Entry> };
+  const keys = new Map<string, Holders>();
+  const seen = new Map<Entry, { holders: Holders; digest: string }>();
+  const add = (entry: Entry) => {
+    const key = toHex(entry.keyDigest);
+    const holders = keys.get(key) ?? { held: inputs.map(() => null), entries: new Map() };
+    const version = { holders, digest: toHex(entry.digest) };
+    keys.set(key, holders);
+    holders.entries.set(version.digest, entry);
+    seen.set(entry, version);
+    return version;
+  };
   for (const [place, bank] of inputs.entries())
     for (const entry of counts(place) ? datasets[bank]!.entries : []) {
-      const name = names.get(entry) ?? { key: toHex(entry.keyDigest), digest: toHex(entry.digest) };
-      names.set(entry, name);
-      const known = keys.get(name.key) ?? { held: inputs.map(() => null), entries: new Map() };
-      keys.set(name.key, known);
-      known.held[place] = name.digest;
-      known.entries.set(name.digest, entry);
+      const { holders, digest } = seen.get(entry) ?? add(entry);
+      holders.held[place] = digest;
     }
   return keys;
 }

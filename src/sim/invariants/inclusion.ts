@@ -95,7 +95,7 @@ export function checkVersions(
   const honest = new Set(facts.honest.map((each) => facts.ids[each]));
   const isHonest = (place: number): boolean => honest.has(request.banks[place]);
   const given = new Map([...request.versions].map(([row, entries]) => [toHex(row.id), entries]));
-  for (const [key, truthOfKey] of truth.keys) {
+  for (const [key, truthOfKey] of truth.contested) {
     const { row, held, entries, closed: isClosed } = truthOfKey;
     if (!row || !isOpenable(truthOfKey) || isClosed) continue;
     // A version may stay closed if its honest holders have reached their rate limit and only a Byzantine bank

@@ -91,6 +91,14 @@ describe('MerkleTree', () => {
     },
   );
 
+  it('proves leaves whose buckets have left its cache', () => {
+    const size = 65 * 1024 + 3;
+    const leafAt = (index: number) => many[index % 1000]!;
+    const tree = new MerkleTree(Array.from({ length: size }, (_, index) => leafAt(index)));
+    for (const index of [0, 2048, 1025, size - 1])
+      expect(refusal({ index, size, leaf: leafAt(index), proof: tree.proof(index), root: tree.root })).toBe('accepted');
+  });
+
   it('hashes nothing to SHA-256 of nothing, and one leaf to itself', () => {
     expect(toHex(root([]))).toBe('e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855');
     expect(root([many[0]!])).toEqual(many[0]);

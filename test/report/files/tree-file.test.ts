@@ -1,6 +1,7 @@
+import { openBaseStore, TEMPORARY } from '../../../src/node/storage/base-store.js';
 import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { countRows, resultChanges, resultRows, sortedRows } from '../../../src/data/outcome/result.js';
@@ -41,10 +42,13 @@ describe('the files of a whole table', () => {
     );
   });
 
-  it('verify if the base takes several frames', () => {
+  it('verify, and fill a temporary store on disk, if the base takes several frames', () => {
     const rows = Array.from({ length: 4096 }, (_, id) => [BigInt(id), 0n, 0n]);
     const seal = write(reconcileOutcome(requestOf(schema, 0, [rows])));
     expect(verifySealedTable(format, seal, table).rows).toBe(4096);
+    const store = openBaseStore(TEMPORARY, format);
+    onTestFinished(() => store.close());
+    expect(countRows(readTree(format, seal, tree, store))).toBe(4096);
   });
 
   it('are refused if a byte of the tree is changed, cut off or added', () => {
