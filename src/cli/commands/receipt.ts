@@ -1,4 +1,3 @@
-import { openBaseStore, TEMPORARY } from '../../node/storage/base-store.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -8,6 +7,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { LIST_FILE, openResultFolder } from '../../node/service/stored-result.js';
+import { openBaseStore, TEMPORARY } from '../../node/storage/base-store.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import {
@@ -124,7 +124,8 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const transcript = flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined;
   // A node's folder refers to its store, whereas any other has the whole tree.
   const stored = existsSync(join(folder, LIST_FILE)) ? openResultFolder(folder, manifest) : null;
-  const scratch = !stored && sizeOfInput(treeFile) > MAX_TREE_IN_MEMORY ? openBaseStore(TEMPORARY, manifest) : null;
+  const scratch =
+    !stored && sizeOfInput(treeFile) > MAX_TREE_IN_MEMORY ? openBaseStore(TEMPORARY, manifest) : null;
   let receipt: ReceiptDocument;
   try {
     const result = stored

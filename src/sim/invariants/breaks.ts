@@ -127,8 +127,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
         breaks.some(({ sides }) =>
           sides.some(({ holds, banks }) => holds === 'hidden' && banks.includes(bank)),
         );
-      if (!isReported && !isHidden)
-        faults.push(`does not say that ${bank} differs in ${field.name}`);
+      if (!isReported && !isHidden) faults.push(`does not say that ${bank} differs in ${field.name}`);
     });
   });
   return faults;

@@ -96,7 +96,9 @@ describe('MerkleTree', () => {
     const leafAt = (index: number) => many[index % 1000]!;
     const tree = new MerkleTree(Array.from({ length: size }, (_, index) => leafAt(index)));
     for (const index of [0, 2048, 1025, size - 1])
-      expect(refusal({ index, size, leaf: leafAt(index), proof: tree.proof(index), root: tree.root })).toBe('accepted');
+      expect(refusal({ index, size, leaf: leafAt(index), proof: tree.proof(index), root: tree.root })).toBe(
+        'accepted',
+      );
   });
 
   it('hashes nothing to SHA-256 of nothing, and one leaf to itself', () => {

@@ -1,4 +1,3 @@
-import { openBaseStore, TEMPORARY } from '../../../src/node/storage/base-store.js';
 import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -6,6 +5,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { countRows, resultChanges, resultRows, sortedRows } from '../../../src/data/outcome/result.js';
 import { resultRoot } from '../../../src/data/outcome/result-tree.js';
+import { openBaseStore, TEMPORARY } from '../../../src/node/storage/base-store.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { readTree, verifySealedTable, wholeTableFiles } from '../../../src/report/files/tree-file.js';
