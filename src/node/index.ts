@@ -49,6 +49,7 @@ export { type DecisionServiceOptions, decisionService } from './signer/decision-
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
 export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
 export type { SignerService } from './signer/service.js';
+export { openBaseStore } from './storage/base-store.js';
 export { transportConformance } from './transport/conformance/conformance.js';
 export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';

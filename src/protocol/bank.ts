@@ -64,7 +64,9 @@ export interface BankCoreOptions {
   readonly chain?: ChainState;
   /**
    * The store of the sealed tables on which epochs build. It must be as durable as `chain`, because a bank signs a
-   * result only once it has stored its table. The default is a store in memory, which the bank prunes itself. With
+   * result only once it has stored its table; `openBaseStore` of `concordat/node` opens one on disk.
+   *
+   * The default is a store in memory, which the bank prunes itself. With
    * that, a restarted bank fetches the table from the others, and the consortium cannot go on if all have lost it.
    */
   readonly bases?: BaseStore;

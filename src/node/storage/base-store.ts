@@ -166,12 +166,17 @@ export function isDiskFailure(error: unknown): boolean {
 export const TEMPORARY = '';
 
 /**
- * Opens a file of bases, and creates it unless `readOnly` is set. Its folder must exist. One process may write, and
+ * Opens a file of bases, the sealed tables on which epochs build, for a program that hosts a `Bank` itself. Pass the
+ * manifest as `format`. The file is created unless `readOnly` is set.
+ *
+ * Its folder must exist. One process may write, and
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
  * about 40 MB at most.
  *
  * @throws `LogError` `LOG_FOREIGN` or `LOG_FAILED`, or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * thrown as SQLite's own errors.
+ * @category Running a bank
+ * @experimental
  */
 export function openBaseStore(
   path: string,

@@ -58,7 +58,7 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 4', () => {
+  it('is these bytes in protocol version 5', () => {
     expect(digest(base)).toMatchInlineSnapshot(
       `"4659a83b23327eebc576b11488030b6359ac6702641a0fa5d2b26ffe2e3859fb"`,
     );
