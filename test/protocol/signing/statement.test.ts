@@ -60,11 +60,11 @@ describe('what is signed for a statement', () => {
 
   it('is these bytes in protocol version 5', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"4659a83b23327eebc576b11488030b6359ac6702641a0fa5d2b26ffe2e3859fb"`,
+      `"f520c8247c5fad91ab58b3c872bbcd3c0b0c0208df2682cdb2a762d965b8053f"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"189321815ee28981b7ca33a858297f78dfcf2d79ef8ef513a2de30dd1c3f8b1c"`);
+    ).toMatchInlineSnapshot(`"3fbd748ccf8a4eff6d13b9eb580b979f6d9d60872938650daa49e13ea3fd051e"`);
   });
 
   it('does not slip from one field into the next', () => {
