@@ -16,7 +16,7 @@ import {
 export const BASE_SERVE_TIMER = 'base-serve';
 
 /** The bytes of parts after which a peer must wait for the next Δ. */
-export const BYTES_PER_DELTA: number = 8 * PART_BYTES;
+const BYTES_PER_DELTA = 8 * PART_BYTES;
 /** The most times in a row that pruning is postponed, so that a Byzantine peer cannot prevent it for good. */
 export const MAX_POSTPONEMENTS = 256;
 
