@@ -1,9 +1,9 @@
 // The benchmarks, each with its own sections of docs/generated/benchmarks.md.
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
-//   npm run bench -- --against COMMIT   whole epochs, compared with another build; see --help
+//   npm run bench -- --against COMMIT   simulated epochs, compared with another build; see --help
 //   npm run bench -- operations [PART…] the replication engines: traffic, etcd (set ETCD to its program), heap
-//   npm run bench -- scale [PART…] [--records N] [--folder F]   large datasets: csv, parquet, epoch, simulate
+//   npm run bench -- nodes --against COMMIT  whole epochs of real nodes, and `reconcile`; see nodes --help
 //   npm run bench -- matcher            the matcher against DuckDB's join, and its accuracy
 //
 // `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
@@ -15,5 +15,5 @@ else if (process.argv[2] === 'truth') await import('./truth/main.js');
 else if (process.argv[2] === 'pairs') await import('./matching/bytes.js');
 else if (process.argv[2] === 'matcher') await import('./matching/matcher.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
-else if (process.argv[2] === 'scale') await import('./scale/main.js');
+else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
 else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));

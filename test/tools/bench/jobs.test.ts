@@ -8,11 +8,9 @@ import * as data from '../../../src/index.js';
 import * as bank from '../../../src/protocol/bank.js';
 import * as chain from '../../../src/protocol/config/chain.js';
 import * as quorum from '../../../src/protocol/config/quorum.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import * as seal from '../../../src/protocol/seal/check-seal.js';
 import * as documents from '../../../src/protocol/seal/documents.js';
 import * as suite from '../../../src/protocol/signing/suite.js';
-import * as sources from '../../../src/sources/index.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
 const sim = {
@@ -27,7 +25,7 @@ const sim = {
 };
 
 const protocol = { ...bank, ...chain, ...quorum, ...documents, ...seal, ...suite };
-const build = { crypto: { bls }, data, protocol, sim, sources };
+const build = { crypto: { bls }, data, protocol, sim };
 const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 afterEach(() => vi.restoreAllMocks());
@@ -53,20 +51,6 @@ describe('the jobs of the benchmark', () => {
       JOBS.latency(build, { ...calm, fault: { kind: 'silent', banks: [schedule[view]!] } });
     expect((await silent(0)).deltas).toBeGreaterThan(deltas);
     await expect(silent(1)).rejects.toThrow('not the first leaders');
-  });
-
-  it('times one bank until it has both roots, for two datasets that differ in 1%', async () => {
-    const spies = [vi.spyOn(OwnData.prototype, 'dataRoot'), vi.spyOn(OwnData.prototype, 'common')];
-    const table = { records: 300, file: join(folder, 'payments.csv') };
-    await JOBS.oneBank(build, table);
-    for (const { mock } of spies) {
-      const [first, next] = new Set(mock.contexts.map((own) => (own as OwnData).claims.records));
-      const changed = next!.entries.filter(
-        ({ keyDigest, values }) => first!.get(keyDigest)!.values.join() !== values.join(),
-      );
-      expect([next!.size, changed.length]).toEqual([300, 3]);
-    }
-    expect((await JOBS.yardstick(build, table)).peakBytes).toBeGreaterThan(1e6);
   });
 
   it('times the check of a seal only if it holds', async () => {

@@ -43,7 +43,6 @@ export interface Build {
     typeof import('../../../src/sim/network/presets.js') &
     typeof import('../../../src/sim/run/datasets-run.js') &
     typeof import('../../../src/sim/run/generated-run.js');
-  readonly sources: Pick<typeof import('../../../src/sources/index.js'), 'readCsv'>;
 }
 
 /** Imports the package in this folder: its entry points, and the modules of what they no longer export. */
@@ -59,7 +58,6 @@ export async function loadBuild(folder: string): Promise<Build> {
       data: await loadFile(exports['.'].default),
       protocol: Object.assign({}, ...modules),
       sim: Object.assign({}, ...simulator),
-      sources: await load('sources'),
     };
   }
   const data = await load('data');
@@ -68,8 +66,6 @@ export async function loadBuild(folder: string): Promise<Build> {
     data,
     protocol: await load('protocol'),
     sim: withCurrentNames(await load('sim')),
-    // The oldest builds export `readCsv` from `concordat/data`.
-    sources: 'readCsv' in data ? data : await load('sources'),
   };
 }
 

@@ -7,7 +7,6 @@ import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js'
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 import { canChangeDatasets, latency, SHARE } from './latency.js';
-import { oneBank, yardstick } from './one-bank.js';
 
 /** The measurements of one simulation. */
 export interface Figures extends Cost {
@@ -106,7 +105,7 @@ async function verify(
 }
 
 /** The jobs, by name. */
-export const JOBS = { latency, simulate, flights, oneBank, yardstick, seal, verify };
+export const JOBS = { latency, simulate, flights, seal, verify };
 
 /** The name of a job. */
 export type Job = keyof typeof JOBS;

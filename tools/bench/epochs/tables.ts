@@ -1,9 +1,8 @@
 // The rows of the comparison and their goals. The goals were set relative to commit 7a9596e.
-import { join } from 'node:path';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
-import { duration, times } from '../table.js';
-import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
+import { duration } from '../table.js';
+import { exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
 import type { Figures, Run } from './jobs.js';
 import type { Latency, LatencyOptions } from './latency.js';
 
@@ -146,22 +145,8 @@ generates all of them again. The cost of a disputed key is the extra bytes over 
   ],
 };
 
-const million = ({ scratch }: Context) => ({ records: 1_000_000, file: join(scratch, 'payments.csv') });
-
 /** The label and the format of each member of a cost. */
 const COSTS = { ms: { name: 'processor', format: duration }, peakBytes: { name: 'memory', format: size } };
-
-const bankRow = (figure: keyof typeof COSTS, goal: Goal): Row => ({
-  id: 'million',
-  what: `one bank, a million records: ${COSTS[figure].name}`,
-  format: COSTS[figure].format,
-  goal,
-  measure: async (run, context) => {
-    const value = (await run('oneBank', million(context))).first[figure];
-    const plain = (await context.now('yardstick', million(context)))[figure];
-    return { value, note: `${times(value / plain)} the yardstick's ${COSTS[figure].format(plain)}` };
-  },
-});
 
 const simulateRow = (shape: Shape, figure: keyof typeof COSTS, goal?: Goal): Row => ({
   id: `simulate-${idOf(shape)}`,
@@ -176,23 +161,8 @@ const simulateRow = (shape: Shape, figure: keyof typeof COSTS, goal?: Goal): Row
 const work: Section = {
   title: 'Epochs: work',
   about: `Processor time over all threads, and peak resident memory, of one run in its own process. Goals for long runs are ratios,
-since machines differ. One bank is timed from its CSV file to its first vote, alone in a consortium without statistics. That covers the
-dataset, data root, sketch and common root. For the next epoch, a new bank gets the dataset updated from a file of changes, or read again
-if the build cannot update one. The yardstick splits the same file into cells and computes one SHA-256 per record. A simulation is one
-epoch, including the invariant checker and uncompressed naive broadcast.`,
+since machines differ. A simulation is one epoch, including the invariant checker and uncompressed naive broadcast.`,
   rows: [
-    bankRow('ms', ratioAtMost(12 / 97)),
-    bankRow('peakBytes', atMost(600e6)),
-    {
-      id: 'million',
-      what: 'its next epoch with 1% changed: processor, of the first',
-      format: (share) => `${(100 * share).toFixed(1)}%`,
-      goal: atMost(0.05),
-      measure: async (run, context) => {
-        const { first, next } = await run('oneBank', million(context));
-        return { value: next.ms / first.ms, note: duration(next.ms) };
-      },
-    },
     simulateRow([100, 1000], 'ms', ratioAtMost(35 / 110)),
     simulateRow([100, 1000], 'peakBytes'),
     simulateRow([4, 100_000], 'ms', ratioAtMost(25 / 90)),
