@@ -1,0 +1,196 @@
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import type { Built } from '../epochs/build.js';
+import type { Cost } from '../epochs/cost.js';
+import { CHANGES, Payments, SCHEMA, WRONG_ROWS } from './payments.js';
+import { median, processorMs, residentBytes } from './usage.js';
+
+const BANKS = ['north', 'south', 'east', 'west'];
+const ENVIRONMENT = { ...process.env, CONCORDAT_PASSWORD: 'a password for a benchmark' };
+
+/** What a consortium runs. */
+export interface Setup {
+  readonly build: Built;
+  readonly records: number;
+  /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
+  readonly input: 'export' | 'feed';
+  /** Further members of `consortium.json`. */
+  readonly terms: object;
+}
+
+async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports;
+}
+
+/** Four banks, each in its own process, linked by TLS on the loopback interface. */
+export class Consortium {
+  readonly payments: Payments;
+  readonly processes: ChildProcess[] = [];
+  readonly #logs = BANKS.map(() => '');
+  readonly #killAll = (): void => {
+    for (const child of this.processes) child.kill('SIGKILL');
+  };
+  #httpPorts: number[] = [];
+
+  constructor(
+    readonly folder: string,
+    private readonly setup: Setup,
+  ) {
+    this.payments = new Payments(setup.records, WRONG_ROWS);
+  }
+
+  /** The folder of each bank. */
+  get bankFolders(): string[] {
+    return BANKS.map((bank) => join(this.folder, bank));
+  }
+
+  get #command(): string {
+    return join(this.setup.build.folder, 'dist/cli/main.js');
+  }
+
+  /** Creates the consortium with `concordat node init`. */
+  async create(): Promise<void> {
+    const { input, terms } = this.setup;
+    const ports = await freePorts(2 * BANKS.length);
+    const banks = Object.fromEntries(BANKS.map((bank, index) => [bank, `127.0.0.1:${ports[index]}`]));
+    this.#httpPorts = ports.slice(BANKS.length);
+    mkdirSync(this.folder);
+    writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(SCHEMA));
+    writeFileSync(
+      join(this.folder, 'consortium.json'),
+      JSON.stringify({ schema: 'schema.json', banks, ...terms }),
+    );
+    if (input === 'export') this.#writeExports();
+    const initialise = (bank: string, index: number) => {
+      const data = input === 'export' ? ['--data', `${bank}.csv`] : [];
+      const options = ['--bank', bank, '--kdf-cost', '10', '--http', `127.0.0.1:${this.#httpPorts[index]}`];
+      const args = [this.#command, 'node', 'init', 'consortium.json', ...options, ...data];
+      return promisify(execFile)(process.execPath, args, { cwd: this.folder, env: ENVIRONMENT });
+    };
+    await Promise.all(BANKS.map(initialise));
+  }
+
+  /** Starts all banks, and waits until they are linked. */
+  async start(): Promise<void> {
+    process.prependListener('exit', this.#killAll);
+    for (const index of BANKS.keys()) this.startBank(index);
+    await this.#until(() => this.#logs.every((log) => log.split('link up').length >= BANKS.length));
+  }
+
+  startBank(index: number): void {
+    const { build, input, records } = this.setup;
+    const config = `${BANKS[index]}/node.json`;
+    const feedBank = fileURLToPath(new URL('./feed-bank.js', import.meta.url));
+    const args =
+      input === 'export'
+        ? [this.#command, 'node', '--config', config]
+        : [feedBank, build.folder, config, String(index), String(records)];
+    const profiling =
+      index === 0 && process.env.PROFILE ? ['--cpu-prof', `--cpu-prof-dir=${process.env.PROFILE}`] : [];
+    const stdio = ['ignore', 'pipe', 'pipe', ...(input === 'feed' ? (['ipc'] as const) : [])] as const;
+    const child = spawn(process.execPath, [...profiling, ...args], {
+      cwd: this.folder,
+      env: ENVIRONMENT,
+      stdio: [...stdio],
+    });
+    for (const stream of [child.stdout!, child.stderr!])
+      stream.on('data', (data) => {
+        this.#logs[index] += data;
+      });
+    this.processes[index] = child;
+  }
+
+  /** Changes rows at every bank, in its export or through its feed. */
+  async change(): Promise<void> {
+    this.payments.change(CHANGES, 0);
+    if (this.setup.input === 'export') this.#writeExports();
+    else await Promise.all(this.processes.map((child) => child.send('change') && once(child, 'message')));
+  }
+
+  /**
+   * Runs an epoch, and returns the median of the nodes' processor time with the highest peak of memory. The time
+   * runs from before the rows change until all results are written and the nodes are idle.
+   */
+  async measureEpoch(epoch: number): Promise<Cost> {
+    const pids = this.processes.map(({ pid }) => pid!);
+    // A bank may read its first records as soon as it starts, so the first epoch includes the start.
+    const before = pids.map((pid) => (epoch === 0 ? 0 : processorMs(pid)));
+    if (epoch > 0) await this.change();
+    for (const index of [0, 1]) await this.#requestEpoch(index);
+    await this.#until(() => BANKS.every((_, index) => this.result(index, epoch) !== null));
+    await this.#untilIdle(pids);
+    this.#expectWhole(epoch);
+    return {
+      ms: median(pids.map((pid, index) => processorMs(pid) - before[index]!)),
+      peakBytes: Math.max(...pids.map((pid) => residentBytes(pid, 'VmHWM'))),
+    };
+  }
+
+  /** Returns a bank's `epoch.json`, `seal.json` and number of breaks, or null if it has not written them. */
+  result(index: number, epoch: number) {
+    const folder = join(this.folder, BANKS[index]!, 'results', String(epoch).padStart(6, '0'));
+    if (!existsSync(folder)) return null;
+    const read = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'));
+    const info: { state: string; written: string; scheduled: string | null } = read('epoch.json');
+    const seal: { root: string; totals: Record<string, number> } = read('seal.json');
+    return { ...info, seal };
+  }
+
+  /** Stops the banks, and writes their logs into the consortium's folder. */
+  async stop(): Promise<void> {
+    const running = this.processes.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode);
+    const timeout = setTimeout(this.#killAll, 10_000);
+    await Promise.all(running.map((child) => child.kill() && once(child, 'close')));
+    clearTimeout(timeout);
+    process.off('exit', this.#killAll);
+    for (const [index, bank] of BANKS.entries())
+      writeFileSync(join(this.folder, `${bank}.log`), this.#logs[index]!);
+  }
+
+  /** A failed or partial epoch could look cheap, so every bank's wrong rows must have been found and outvoted. */
+  #expectWhole(epoch: number): void {
+    for (const index of BANKS.keys()) {
+      const { state, seal } = this.result(index, epoch)!;
+      const { unanimous, settled } = seal.totals;
+      const isWhole =
+        unanimous! + settled! === this.payments.size && settled! > (BANKS.length - 1) * WRONG_ROWS;
+      if (state !== 'complete' || !isWhole)
+        throw new Error(`epoch ${epoch} is ${state} at ${BANKS[index]}, with ${JSON.stringify(seal.totals)}`);
+    }
+  }
+
+  #writeExports(): void {
+    this.payments.write(BANKS.map((bank) => join(this.folder, `${bank}.csv`)));
+  }
+
+  async #requestEpoch(index: number): Promise<void> {
+    const token = readFileSync(join(this.folder, BANKS[index]!, 'token'), 'utf8').trim();
+    const request = { method: 'POST', headers: { authorization: `Bearer ${token}`, connection: 'close' } };
+    const { ok, status } = await fetch(`http://127.0.0.1:${this.#httpPorts[index]}/epochs`, request);
+    if (!ok) throw new Error(`the request for an epoch was answered with ${status}`);
+  }
+
+  async #until(isDone: () => boolean): Promise<void> {
+    while (!isDone()) {
+      const ended = this.processes.findIndex(({ exitCode, signalCode }) => exitCode !== null || signalCode);
+      if (ended >= 0) throw new Error(`${BANKS[ended]} has ended: ${this.#logs[ended]!.slice(-2000)}`);
+      await sleep(200);
+    }
+  }
+
+  /** Waits for a second in which the nodes together use at most a tenth of a processor. */
+  async #untilIdle(pids: readonly number[]): Promise<void> {
+    const used = (): number => pids.reduce((sum, pid) => sum + processorMs(pid), 0);
+    for (let before = Number.NEGATIVE_INFINITY; used() - before > 100; await sleep(1000)) before = used();
+  }
+}

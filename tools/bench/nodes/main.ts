@@ -1,0 +1,204 @@
+// Measures whole epochs of real nodes and `concordat reconcile`, beside an earlier build, and writes their sections of
+// docs/generated/benchmarks.md. It needs Linux.
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Argument, Command } from 'commander';
+import { byteSize, grouped } from '../../../src/report/text/numbers.js';
+import { type Built, buildHere, buildOf } from '../epochs/build.js';
+import type { Cost } from '../epochs/cost.js';
+import { describeHost } from '../machine.js';
+import { RESULTS, writeSection } from '../sections.js';
+import { duration, times } from '../table.js';
+import { Consortium, type Setup } from './consortium.js';
+import { CHANGES, WRONG_ROWS } from './payments.js';
+import { fourFiles, snapshots } from './reconcile.js';
+import { soak } from './soak.js';
+import { seedElements } from './stand-in-elements.js';
+import { median } from './usage.js';
+
+interface Flags {
+  readonly against: string;
+  readonly now?: string;
+  readonly records: number;
+  readonly minutes: number;
+  readonly out: string;
+  readonly keep?: boolean;
+}
+
+const command = new Command('npm run bench -- nodes')
+  .description('Measure whole epochs of four real nodes, and `concordat reconcile`.')
+  .addArgument(new Argument('[part...]', 'the sections to measure').choices(['epochs', 'reconcile', 'soak']))
+  .option(
+    '--against <commit|folder>',
+    'the earlier build: a commit, or a folder that is already built',
+    '1e73584',
+  )
+  .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
+  .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
+  .option('--minutes <n>', 'the length of the soak', Number, 30)
+  .option('--out <file>', 'the file to write the sections to', RESULTS)
+  .option('--keep', 'keep the folders and logs of the nodes')
+  .parse(process.argv.slice(3), { from: 'user' });
+const flags = command.opts<Flags>();
+const { records } = flags;
+
+const scratch = mkdtempSync(join(tmpdir(), 'concordat-nodes-'));
+process.on('exit', () => flags.keep || rmSync(scratch, { recursive: true, force: true }));
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+const before = buildOf(flags.against, join(scratch, 'before'));
+const now = flags.now === undefined ? buildHere() : buildOf(flags.now, join(scratch, 'now'));
+
+/** Epochs begin only on request, and no timer expires while four nodes share few cores. */
+const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_000 } };
+
+/** Builds before the profiles have only what is now `shared`, and refuse the member. */
+const sharedProfile = ({ folder }: Built) =>
+  existsSync(join(folder, 'dist/verify.js')) ? { profile: 'shared' } : {};
+
+async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
+  const consortium = new Consortium(join(scratch, name), setup);
+  await consortium.create();
+  if ('records' in setup.terms) await seedElements(consortium);
+  try {
+    await consortium.start();
+    return await use(consortium);
+  } finally {
+    await consortium.stop();
+    if (!flags.keep) rmSync(consortium.folder, { recursive: true });
+  }
+}
+
+/** Returns the cost of the first epoch, the median time of the later ones, and the peak of memory over all. */
+function runEpochs(name: string, epochs: number, { terms, ...setup }: Setup) {
+  return withConsortium(name, { ...setup, terms: { ...PATIENT, ...terms } }, async (consortium) => {
+    const costs: Cost[] = [];
+    for (let epoch = 0; epoch < epochs; epoch++) {
+      costs.push(await consortium.measureEpoch(epoch));
+      console.error(`${name}, epoch ${epoch}: ${JSON.stringify(costs.at(-1))}`);
+    }
+    const later = costs.slice(1).map(({ ms }) => ms);
+    return {
+      first: costs[0]!.ms,
+      next: median(later),
+      slowest: Math.max(...later),
+      peak: costs.at(-1)!.peakBytes,
+    };
+  });
+}
+
+const line = (...cells: string[]): string => `| ${cells.join(' | ')} |`;
+const HEAD = [line('what', 'now', 'compared with', 'ratio', 'goal'), line('---', '--:', '---', '--:', '---')];
+const verdict = (goal: string, isMet: boolean): string => `${goal}: ${isMet ? 'met' : '**not met**'}`;
+
+function timeRow(
+  what: string,
+  ms: number,
+  [name, other]: readonly [string, number],
+  atMost?: number,
+): string {
+  const goal = atMost === undefined ? '' : verdict(`≤ ${times(atMost)}`, ms / other <= atMost);
+  return line(what, duration(ms), `${name}: ${duration(other)}`, times(ms / other), goal);
+}
+
+function memoryRow(what: string, bytes: number, was: number | null, atMost?: number): string {
+  const compared = was === null ? ['', ''] : [`before: ${byteSize(was)}`, times(bytes / was)];
+  const goal = atMost === undefined ? '' : verdict(`≤ ${byteSize(atMost)}`, bytes <= atMost);
+  return line(what, byteSize(bytes), ...compared, goal);
+}
+
+async function epochsSection(): Promise<string[]> {
+  const shared = { build: now, records, terms: sharedProfile(now) };
+  const byExport = await runEpochs('export', 10, { ...shared, input: 'export' });
+  const byFeed = await runEpochs('feed', 10, { ...shared, input: 'feed' });
+  const terms = { profile: 'private', records };
+  const hidden = await runEpochs('private', 4, { ...shared, input: 'feed', terms });
+  const was = await runEpochs('earlier', 2, {
+    build: before,
+    records,
+    input: 'export',
+    terms: sharedProfile(before),
+  });
+  const large = await runEpochs('large', 10, { ...shared, records: 10 * records, input: 'feed' });
+  const [next, tenfold] = [['before', was.next] as const, `${grouped(10 * records)} records`];
+  return [
+    `Four nodes with ${grouped(records)} records each are linked by TLS on one machine. Each is wrong in ${WRONG_ROWS} rows throughout.
+Between epochs ${grouped(CHANGES)} rows change all over the table: 60% are updated, 30% appended and 10% removed. Times are a node's processor
+time, from the change until its results are written and it is idle, as the median over nodes and epochs. The first epoch includes the node's start.
+Memory is the highest peak of resident memory at any node. The current build runs ten epochs, or four under \`private\`, and the earlier one two.
+Under \`private\`, the first epoch's OPRF elements are stand-ins, because evaluating them would take hours. Those of the changes are evaluated.`,
+    [
+      ...HEAD,
+      timeRow('first epoch, from an export', byExport.first, ['before', was.first], 0.6),
+      timeRow('next epoch, from a whole export', byExport.next, next, 1 / 20),
+      timeRow('the slowest of those', byExport.slowest, next),
+      timeRow('next epoch, by feed', byFeed.next, next, 1 / 30),
+      timeRow('the slowest of those', byFeed.slowest, next),
+      timeRow('next epoch, by feed, `private`', hidden.next, next, 1 / 12),
+      timeRow(`first epoch, by feed, ${tenfold}`, large.first, ['a tenth of them', byFeed.first]),
+      timeRow(`next epoch, by feed, ${tenfold}`, large.next, ['a tenth of them', byFeed.next], 2),
+      memoryRow('memory, from exports', byExport.peak, was.peak, 600e6),
+      memoryRow('memory, by feed', byFeed.peak, was.peak, 600e6),
+      memoryRow('memory, by feed, `private`', hidden.peak, null),
+      memoryRow(`memory, by feed, ${tenfold}`, large.peak, null, 1.5e9),
+    ].join('\n'),
+  ];
+}
+
+async function reconcileSection(): Promise<string[]> {
+  const four = await fourFiles(before, now, records / 4, join(scratch, 'four'));
+  const seven = await snapshots(before, now, join(scratch, 'seven'));
+  const files = `4 × ${grouped(records / 4)} rows`;
+  return [
+    `The processor time and peak memory of \`concordat reconcile\`, from the command to the written result. Each of the four files is wrong in
+0.1% of its rows. DuckDB, on one thread, takes a trusted vote on whole rows, and writes the sorted table and the breaks. Times are medians of three
+alternating runs, but the earlier build runs once on the four files. That build always measures naive broadcast, which is now \`--baseline\`.`,
+    [
+      ...HEAD,
+      timeRow(files, four.is.ms, ['DuckDB', four.peer.ms], 12),
+      timeRow(files, four.is.ms, ['before', four.was.ms]),
+      memoryRow(`${files}: memory`, four.is.peakBytes, four.was.peakBytes, 800e6),
+      timeRow('the seven files of `npm start`', seven.is.ms, ['before', seven.was.ms], 0.4),
+      timeRow('the same with `--baseline`', seven.withBaseline.ms, ['before', seven.was.ms]),
+    ].join('\n'),
+  ];
+}
+
+async function soakSection(): Promise<string[]> {
+  const terms = { profile: 'shared', delta: 5000, epochs: { cron: '* * * * *', gatherMs: 10_000 } };
+  const { delays, resident, kills, peakBytes } = await withConsortium(
+    'soak',
+    { build: now, records, input: 'export', terms },
+    (consortium) => soak(consortium, flags.minutes),
+  );
+  const sealed = delays.filter((delay) => delay !== null);
+  const third = Math.ceil(resident.length / 3);
+  const thirds = [0, 1, 2].map((part) => byteSize(median(resident.slice(part * third, (part + 1) * third))));
+  return [
+    `Four processes of \`concordat node\` have ${grouped(records)} records each, a schedule of every minute and a Δ of five seconds. Before each
+epoch their exports are replaced, with ${grouped(CHANGES)} changes. Three of them are killed in turn during epochs, and started again at once.
+All four have the same seals and the last result at the end.`,
+    [
+      line('what', 'measured'),
+      line('---', '---'),
+      line('minutes with a seal', `${sealed.length} of ${delays.length}`),
+      line('kills', String(kills)),
+      line(
+        'seconds from the scheduled time to the written result',
+        `median ${median(sealed).toFixed(1)}, at most ${Math.max(...sealed).toFixed(1)}`,
+      ),
+      line('resident memory of the fourth, as the median in each third of the time', thirds.join(', ')),
+      line('highest peak of any process', byteSize(peakBytes)),
+    ].join('\n'),
+  ];
+}
+
+const PARTS = { epochs: epochsSection, reconcile: reconcileSection, soak: soakSection };
+for (const [name, measure] of Object.entries(PARTS)) {
+  if (command.args.length > 0 && !command.args.includes(name)) continue;
+  const builds = `\`npm run bench -- nodes ${name}\` measured this. *Before* is ${before.name}, *now* is ${now.name}. The machine:`;
+  const section = [`# Scale: ${name}`, builds, describeHost(), ...(await measure())].join('\n\n');
+  console.log(`${section}\n`);
+  writeSection(flags.out, section);
+}
