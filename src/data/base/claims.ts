@@ -5,9 +5,9 @@
 
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Dataset, expectPlain } from '../records/dataset.js';
-import { searchKey } from '../records/key-order.js';
+import { compareDigests, searchKey } from '../records/key-order.js';
 import { keyDigestAt, mergeRecords } from '../records/merge.js';
-import { decodeRecord, keyDigest } from '../records/record.js';
+import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../records/record.js';
 import { RecordStore } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
 import type { Base, BaseRow } from './base.js';
@@ -34,6 +34,8 @@ export interface RecordChange {
 
 /** The number of records that a comparison looks up between two pauses. */
 const ROWS_PER_STEP = 8192;
+/** The number of rows that can be read in sequence in about the time of one lookup. */
+const SCAN_ADVANTAGE = 4;
 
 /** Returns the number of records in the table that the claims describe. It looks up every claimed key. */
 export function tableSize({ base, records, removed }: Claims): number {
@@ -182,19 +184,40 @@ function* compare(base: Base, dataset: Dataset): Generator<void, Comparison> {
   const isMatched = new Uint8Array(base.summary.leaves);
   if (base.summary.rows === 0) return { differing: dataset, isMatched, matched: 0 };
   const differing = new Uint32Array(rows.length);
+  const isScanCheaper = !base.format.oprf && SCAN_ADVANTAGE * rows.length > base.summary.rows;
+  const find = isScanCheaper ? scanningFinder(base) : (key: Uint8Array) => base.find(key);
+  const record = new Uint8Array(MAX_RECORD_BYTES);
   let count = 0;
   let matched = 0;
   for (let position = 0; position < rows.length; position++) {
     const row = rows[position]!;
-    const held = base.find(plainKeyDigestAt(dataset, row));
+    const held = find(plainKeyDigestAt(dataset, row));
     if (held) {
       isMatched[held.number] = 1;
       matched++;
     }
-    if (!held || !equalBytes(held.bytes, store.bytes(row))) differing[count++] = row;
+    if (!held || !equalBytes(held.bytes, record.subarray(0, store.write(row, record, 0))))
+      differing[count++] = row;
     if ((position + 1) % ROWS_PER_STEP === 0) yield;
   }
   return { differing: dataset.subset(differing.slice(0, count)), isMatched, matched };
+}
+
+/**
+ * Returns `base.find` for plain key digests that come in ascending order. The rows of a base's first epoch are
+ * numbered in that order, so most keys are found by reading on, without the index.
+ */
+function scanningFinder(base: Base): (key: Uint8Array) => BaseRow | null {
+  const rows = base.rows()[Symbol.iterator]();
+  let next = rows.next();
+  return (key) => {
+    for (; !next.done; next = rows.next()) {
+      const order = compareDigests(next.value.keyDigest, 0, key, 0);
+      if (order === 0) return next.value;
+      if (order > 0) break;
+    }
+    return base.find(key);
+  };
 }
 
 /** Runs a computation to its end without pausing. */
