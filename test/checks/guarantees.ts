@@ -566,7 +566,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A bank with two keys under one id attests nothing.',
       attack: 'A leader plants colliding keys in honest datasets.',
       code: {
-        'src/protocol/dispersal/own-data.ts': ['KeyedRecords.colliding'],
+        'src/protocol/dispersal/keyed-claims.ts': ['KeyedClaims.colliding'],
         'src/protocol/proposal/draft-checks.ts': ['checkDraft'],
       },
       tests: { 'test/protocol/attacks/colliding-ids.test.ts': [] },

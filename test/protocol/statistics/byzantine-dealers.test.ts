@@ -33,22 +33,25 @@ it.each([
   expect(proofsTable(report).markup).toContain('no true proof, not summed');
 });
 
-it.each(['shared', 'private'] as const)('statistics are proven against a base under the %s profile', async (profile) => {
-  const report = await simulationReport({
-    banks: 4,
-    actualFaults: 0,
-    records: 12,
-    divergence: 0.2,
-    disputed: 0.2,
-    epochs: 2,
-    change: 0.3,
-    profile,
-    proofs: 'required',
-    prover: 'stand-in',
-  });
-  expect([report.epochs, report.violations]).toEqual([2, []]);
-  expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
-});
+it.each(['shared', 'private'] as const)(
+  'statistics are proven against a base under the %s profile',
+  async (profile) => {
+    const report = await simulationReport({
+      banks: 4,
+      actualFaults: 0,
+      records: 12,
+      divergence: 0.2,
+      disputed: 0.2,
+      epochs: 2,
+      change: 0.3,
+      profile,
+      proofs: 'required',
+      prover: 'stand-in',
+    });
+    expect([report.epochs, report.violations]).toEqual([2, []]);
+    expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
+  },
+);
 
 it('a false row that too few could tell before agreement leaves no totals', async () => {
   const datasets = {
