@@ -34,9 +34,12 @@ export function expectSupportedOptions(
     if (options.dialect?.[member] && !supported.includes('layout')) refuse(member);
 }
 
+/** Quotes the parts of a qualified name for SQL. */
+export const quotedName = (parts: readonly string[]): string =>
+  parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.');
+
 /** Returns the SQL query that selects a whole table, given the parts of its qualified name. */
-export const selectAll = (parts: readonly string[]): string =>
-  `SELECT * FROM ${parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.')}`;
+export const selectAll = (parts: readonly string[]): string => `SELECT * FROM ${quotedName(parts)}`;
 
 /**
  * Returns the SQL query for the `table` or `query` option, or undefined if neither is set.

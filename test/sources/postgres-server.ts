@@ -43,27 +43,36 @@ export async function startPostgres() {
     '--no-sync',
   );
   const port = await reservePort();
-  run(
-    'pg_ctl',
-    '-l',
-    'log',
-    '-o',
-    `-F -h 127.0.0.1 -p ${port} -k '' -c DateStyle=German -c TimeZone=Asia/Kolkata`,
-    'start',
-  );
-  const client = new pg.Client({
-    host: '127.0.0.1',
-    port,
-    user: 'bank',
-    password: PASSWORD,
-    database: 'postgres',
-  });
-  await client.connect();
-  await client.query("SET DateStyle = ISO; SET TimeZone = 'UTC'");
-  const stop = async () => {
-    await client.end();
-    run('pg_ctl', '-m', 'immediate', 'stop');
-    folder.remove();
+  const options = `-F -h 127.0.0.1 -p ${port} -k '' -c DateStyle=German -c TimeZone=Asia/Kolkata`;
+  run('pg_ctl', '-l', 'log', '-o', options, 'start');
+  const connect = async () => {
+    const client = new pg.Client({
+      host: '127.0.0.1',
+      port,
+      user: 'bank',
+      password: PASSWORD,
+      database: 'postgres',
+    });
+    await client.connect();
+    await client.query("SET DateStyle = ISO; SET TimeZone = 'UTC'");
+    return client;
   };
-  return { url: `postgres://bank@127.0.0.1:${port}/postgres`, client, stop };
+  const server = {
+    url: `postgres://bank@127.0.0.1:${port}/postgres`,
+    port,
+    client: await connect(),
+    connect,
+    /** Restarts the server, and replaces `client`. */
+    async restart() {
+      await server.client.end();
+      run('pg_ctl', '-l', 'log', '-o', options, '-m', 'immediate', 'restart');
+      server.client = await connect();
+    },
+    async stop() {
+      await server.client.end();
+      run('pg_ctl', '-m', 'immediate', 'stop');
+      folder.remove();
+    },
+  };
+  return server;
 }

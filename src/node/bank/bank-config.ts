@@ -73,6 +73,8 @@ export interface BankConfig {
     maxAgeSeconds?: number;
     /** In matching without an `id`: whether a row that equals one of an earlier export is a new row. */
     onlyNewRows?: boolean;
+    /** The PostgreSQL publication through which the node follows the table, instead of reading it for each epoch. */
+    publication?: string;
   };
   /** The times at which this bank requests an epoch. An epoch begins when f + 1 banks request it. */
   epochs?: {

@@ -123,6 +123,7 @@ export const configSchema = strictSection({
       ),
       maxAgeSeconds: v.optional(integerIn(1)),
       onlyNewRows: v.optional(flag),
+      publication: v.optional(text),
     }),
   ),
   epochs: v.optional(epochsSchema, {}),

@@ -14,6 +14,7 @@ import { defaultSuite } from '../../protocol/signing/suite.js';
 import { formatPosition } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
+import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { expectProver } from '../host/proof-runner.js';
 import { expectKeystore, type KeystoreTerminal } from '../keys/keystore.js';
 import { readExport } from '../matching/book-reader.js';
@@ -368,6 +369,10 @@ async function checkRuntimeInputs(
     if (!data?.skipBadRows && rows++ > 0 && rows <= MAX_ROWS)
       checked.report('data.source', `${formatPosition(file, line, column)}: ${reason}`);
   };
+  if (data?.publication)
+    await checked.check('data.publication', () =>
+      new PostgresFeed(settings, consortium.manifest.schema).check(),
+    );
   if (data && isMatching(consortium.manifest.schema))
     await checked.check('data.source', () =>
       readExport(settings, consortium.manifest, Math.max(1, epoch), onBadRow),

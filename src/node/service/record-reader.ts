@@ -213,7 +213,9 @@ export class RecordReader {
   #reportFeed(error: unknown): void {
     const { code, reason } = errorFields(error);
     // The message of any other error may quote a record.
-    const isQuotable = ['FEED_LATE', 'FEED_DRIFTED', 'FEED_OVERFLOW'].includes(code);
+    const isQuotable =
+      ['FEED_LATE', 'FEED_DRIFTED', 'FEED_OVERFLOW'].includes(code) ||
+      (code === 'FEED_FAILED' && errorFields((error as Error).cause).code.startsWith('SOURCE_'));
     const level = code === 'FEED_LATE' || code === 'FEED_OVERFLOW' ? 'warn' : 'error';
     this.dependencies.log.alert(level, 'feed problem', { code, reason: isQuotable ? reason : code });
     this.dependencies.report(error);

@@ -16,6 +16,7 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
+import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import { expectProver } from '../host/proof-runner.js';
 import type { NodePeriods } from '../matching/periods.js';
@@ -254,6 +255,8 @@ export class NodeService {
     if (this.#session) await this.#session.reader.close();
     this.#session = session;
     if (this.#feed) session.reader.follow(this.#feed);
+    else if (config.data?.publication && !this.setup.records)
+      session.reader.follow(new PostgresFeed(config, consortium.manifest.schema));
     const connected = await openConnectedBank(this.setup, session, dependencies, this.#logState);
     this.#bank = connected;
     const { periods } = connected;

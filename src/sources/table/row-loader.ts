@@ -454,7 +454,7 @@ const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} c
  * Returns whether a row is filler under any schema: empty cells as spreadsheets write, a ruled line as
  * database tools draw under headers, or the U+001A that ends a DOS file.
  */
-function isFillerRow({ cells }: SourceRow): boolean {
+export function isFillerRow({ cells }: SourceRow): boolean {
   // Fast path: nearly every row starts with a digit or a letter.
   const first = cells[0]?.charCodeAt(0) ?? 0;
   if ((first >= 0x30 && first <= 0x39) || ((first | 0x20) >= 0x61 && (first | 0x20) <= 0x7a)) return false;

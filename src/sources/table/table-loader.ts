@@ -9,12 +9,13 @@ import type { RecordSorter } from '../../data/paged/record-sorter.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { nearestName } from '../../data/schema/spelling.js';
+import type { Value } from '../../data/schema/value.js';
 import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
 import { BookBuilder } from './book-builder.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
 import { cellDialect, RowFilter } from './row-filter.js';
-import { RowLoader } from './row-loader.js';
+import { isFillerRow, RowLoader } from './row-loader.js';
 import { SorterInput } from './sorter-input.js';
 import type { SourceRow, TableInfo } from './source-row.js';
 import { type BadRow, tableError } from './table-error.js';
@@ -82,6 +83,21 @@ export class TableLoader<S extends Schema = Schema> {
         (column) => column >= 0,
       ),
     );
+  }
+
+  /** The columns of the schema's fields. */
+  get mapping(): ColumnMapping {
+    return this.#header;
+  }
+
+  /**
+   * Parses a row of the header's width without adding it. Returns null if the row is filler or `where` excludes it.
+   * @throws `VALUE_INVALID`, `CSV_FILTER_INVALID`
+   */
+  peek(row: SourceRow): Value[] | null {
+    if (!this.#filter.keeps(row) || isFillerRow(row)) return null;
+    const { columnOf, constants } = this.#header;
+    return columnOf.map((column, f) => (column < 0 ? (constants[f] ?? null) : this.#rows.peek(f, row)));
   }
 
   add(rows: Iterable<SourceRow>): void {

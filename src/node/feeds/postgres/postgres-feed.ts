@@ -1,0 +1,261 @@
+/**
+ * A feed from PostgreSQL's logical replication ("Streaming Replication Protocol" in its manual, with `pgoutput`).
+ *
+ * The slot is temporary, so the server keeps no log for a node that is gone. Nothing is ever resumed: after any
+ * interruption the bank reads the table again.
+ *
+ * A watermark is a logical message that the feed commits on a second connection. When the message comes back in the
+ * stream, so has every transaction that committed before it. Before each one the feed reads the catalog, because the
+ * stream says nothing when a table is rewritten or when a partition is attached, detached or truncated.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Client } from 'pg';
+import type { Pgoutput } from 'pg-logical-replication';
+import type { Schema } from '../../../data/schema/schema.js';
+import { limitsOf, quotedName } from '../../../sources/options.js';
+import { cellParser, createConnection, setFormats } from '../../../sources/readers/postgres/connection.js';
+import { importOptional, sourceError } from '../../../sources/source-error.js';
+import type { ExportSettings } from '../../service/data-source.js';
+import type { Feed, FeedSink } from '../feed.js';
+import {
+  type FeedTarget,
+  inspectTable,
+  locateTarget,
+  type PublishedTable,
+  readCatalog,
+} from './published-table.js';
+import { Transaction } from './transaction.js';
+
+/** The time between two watermarks that nobody has asked for. */
+const WATERMARK_INTERVAL_MS = 1000;
+/** The default of the source's `timeoutSeconds`, after which each side takes a silent link for dead. */
+const TIMEOUT_SECONDS = 60;
+/** The SQLSTATE `lock_not_available`. */
+const LOCK_TIMEOUT = '55P03';
+
+/** Follows the table in `data.source` through the publication in `data.publication`. */
+export class PostgresFeed implements Feed {
+  /** Emits `request` when a watermark is wanted. */
+  readonly #requests = new EventEmitter();
+
+  constructor(
+    private readonly settings: ExportSettings,
+    private readonly schema: Schema,
+  ) {}
+
+  async follow(sink: FeedSink, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted)
+      await this.#connected(signal, (link) => this.#stream(link, sink)).catch((error) => {
+        if (!signal.aborted) throw error;
+      });
+  }
+
+  requestWatermark(): void {
+    this.#requests.emit('request');
+  }
+
+  /**
+   * Checks the packages, the permissions, the table and its publication, without creating a slot.
+   * @throws `SourceError`, or the errors of a header that does not fit the schema
+   */
+  check(): Promise<void> {
+    return this.#connected(new AbortController().signal, async () => {});
+  }
+
+  /** Opens both connections, inspects the table, and closes them when `use` has ended or the signal aborts. */
+  async #connected(outer: AbortSignal, use: (link: Link) => Promise<void>): Promise<void> {
+    const target = locateTarget(this.settings, this.schema);
+    const { name, address, options } = target;
+    const { timeoutMs } = limitsOf(name, { timeoutSeconds: options.timeoutSeconds ?? TIMEOUT_SECONDS });
+    const loading = import('pg-logical-replication');
+    const { PgoutputPlugin } = await importOptional(name, 'pg pg-logical-replication', loading);
+    // The package's service is not used: it cannot create a temporary slot, and waits for a dead link to close.
+    const decoder = new PgoutputPlugin({ protoVersion: 1, publicationNames: [] });
+    const control = await createConnection(address, options, { query_timeout: timeoutMs });
+    const stream = await createConnection(address, options, { replication: 'database' });
+    const ending = new AbortController();
+    const fail = (error: unknown): void => ending.abort(error);
+    const stop = (): void => fail(outer.reason);
+    const silence = setTimeout(() => fail(new Error('the server has stopped answering')), timeoutMs);
+    const run = async (): Promise<void> => {
+      await control.client.connect();
+      // A watermark must reach the log at once, and need not wait for a standby.
+      await control.client.query(`SET synchronous_commit = local; SET statement_timeout = ${timeoutMs}`);
+      const table = await inspectTable(control.client, target, this.schema);
+      ending.signal.throwIfAborted();
+      await stream.client.connect();
+      // A server that is still creating a slot does not notice that its client has left, so it must give up first.
+      await stream.client.query(
+        `${setFormats('SESSION')}; SET wal_sender_timeout = ${timeoutMs}; SET lock_timeout = ${Math.ceil(timeoutMs / 2)}`,
+      );
+      const clients = { control: control.client, stream: stream.client };
+      await use({ ...clients, target, table, decoder, silence, signal: ending.signal, fail });
+    };
+    outer.addEventListener('abort', stop);
+    try {
+      outer.throwIfAborted();
+      await Promise.race([run(), once(ending.signal, 'abort')]);
+      ending.signal.throwIfAborted();
+    } catch (error) {
+      await control.failed(error);
+    } finally {
+      ending.abort();
+      clearTimeout(silence);
+      outer.removeEventListener('abort', stop);
+      await Promise.all([control.close(), stream.close()]);
+    }
+  }
+
+  /** Delivers changes and watermarks. Resolves when the table or the rules for reading it have changed. */
+  async #stream(link: Link, sink: FeedSink): Promise<void> {
+    const { control, stream, target, table, signal } = link;
+    const slot = `concordat_${randomBytes(8).toString('hex')}`;
+    await createSlot(link, slot);
+    signal.throwIfAborted();
+    // A whole read that began before the slot existed may have missed changes.
+    sink.reset();
+    const receiver = new Receiver(this.schema, link, slot, sink);
+    stream.connection.on('copyData', ({ chunk }: { chunk: Buffer }) => receiver.receive(chunk));
+    const publication = quotedName([target.publication]).replaceAll("'", "''");
+    const options = `proto_version '1', messages 'true', publication_names '${publication}'`;
+    stream
+      .query(`START_REPLICATION SLOT ${slot} LOGICAL 0/0 (${options})`)
+      .then(() => link.fail(new Error('the server has ended the stream')), link.fail);
+    for (;;) {
+      const due = this.#nextWatermark(signal);
+      const time = Date.now();
+      // The watermark covers the whole of its millisecond.
+      await sleep(2);
+      if ((await readCatalog(control, target)) !== table.catalog) return;
+      if (rulesOf(locateTarget(this.settings, this.schema)) !== rulesOf(target)) return;
+      await control.query('SELECT pg_logical_emit_message(true, $1, $2::text)', [slot, time]);
+      await due;
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Resolves at the next request, after the interval, or when the signal aborts. */
+  async #nextWatermark(signal: AbortSignal): Promise<void> {
+    const timer = setTimeout(() => this.requestWatermark(), WATERMARK_INTERVAL_MS);
+    await once(this.#requests, 'request', { signal }).catch(() => {});
+    clearTimeout(timer);
+  }
+}
+
+/** The two connections of a feed, with the table that they follow. */
+interface Link {
+  readonly control: Client;
+  readonly stream: Client;
+  readonly target: FeedTarget;
+  readonly table: PublishedTable;
+  readonly decoder: { parse(message: Buffer): Pgoutput.Message };
+  /** The timer that fails the link unless it is refreshed. */
+  readonly silence: NodeJS.Timeout;
+  /** Aborts when the link has failed or is closed. */
+  readonly signal: AbortSignal;
+  fail(error: unknown): void;
+}
+
+const rulesOf = (target: FeedTarget): string =>
+  JSON.stringify(target, (_, value) => (value instanceof Map ? [...value] : value));
+
+async function createSlot({ stream, target }: Link, slot: string): Promise<void> {
+  try {
+    await stream.query(`CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput (SNAPSHOT 'nothing')`);
+  } catch (error) {
+    if ((error as { code?: string }).code !== LOCK_TIMEOUT) throw error;
+    sourceError('SOURCE_UNREADABLE', target.name, 'a feed cannot start until older transactions have ended');
+  }
+}
+
+/** The first byte of a message with log data, and the length of its header. */
+const LOG_DATA = 0x77;
+const LOG_DATA_HEADER_BYTES = 25;
+/** The first byte of the server's keepalive message. */
+const KEEPALIVE = 0x6b;
+
+/** Passes the committed transactions of a replication stream to a sink, each one whole. */
+class Receiver {
+  #transaction: Transaction;
+  /** The time in this feed's message, if the current transaction has one. */
+  #sentAt: number | null = null;
+  /** The feed begins with a whole read, which sees everything that was committed until now. */
+  #watermark = Date.now() - 1;
+
+  /** @param prefix the prefix of this feed's messages. Other feeds on the database have their own. */
+  constructor(
+    private readonly schema: Schema,
+    private readonly link: Link,
+    private readonly prefix: string,
+    private readonly sink: FeedSink,
+  ) {
+    this.#transaction = new Transaction(schema, link.table);
+  }
+
+  receive(chunk: Buffer): void {
+    const { link } = this;
+    if (link.signal.aborted) return;
+    link.silence.refresh();
+    try {
+      if (chunk[0] === KEEPALIVE) this.#acknowledge(chunk.readBigUInt64BE(1));
+      if (chunk[0] === LOG_DATA) this.#handle(chunk.subarray(LOG_DATA_HEADER_BYTES));
+    } catch (error) {
+      link.fail(error);
+    }
+  }
+
+  /** Sends a "standby status update", which lets the server recycle its log up to a position. */
+  #acknowledge(position: bigint): void {
+    const update = Buffer.alloc(34);
+    update.write('r');
+    // These are the written, the flushed and the applied position.
+    for (const offset of [1, 9, 17]) update.writeBigUInt64BE(position, offset);
+    const connection: object = this.link.stream.connection;
+    (connection as { sendCopyFromChunk(chunk: Buffer): void }).sendCopyFromChunk(update);
+  }
+
+  #handle(bytes: Buffer): void {
+    const message = this.link.decoder.parse(bytes);
+    const { oid, columns } = this.link.table;
+    // The decoder reads an OID as a signed number.
+    const isOurs = (relation: Pgoutput.MessageRelation): boolean => relation.relationOid >>> 0 === oid;
+    switch (message.tag) {
+      case 'relation':
+        // The decoder's own parsers would make floats and local dates. The stream names a domain by its own OID, so
+        // the types are taken from the query.
+        for (const column of message.columns)
+          column.parser = cellParser(columns.find(({ name }) => name === column.name)?.dataTypeID ?? 0);
+        return;
+      case 'insert':
+      case 'update':
+      case 'delete':
+        if (!isOurs(message.relation)) return;
+        // The decoder drops a byte order mark at the start of a value, whereas a whole read keeps it.
+        if (bytes.includes('\ufeff')) this.#transaction.giveUp();
+        if (message.tag !== 'insert') this.#transaction.count(message.old, -1);
+        if (message.tag !== 'delete') this.#transaction.count(message.new, 1);
+        return;
+      case 'truncate':
+        if (message.relations.some(isOurs)) this.#transaction.giveUp();
+        return;
+      case 'message':
+        if (message.prefix === this.prefix) this.#sentAt = Number(Buffer.from(message.content).toString());
+        return;
+      case 'commit':
+        this.#commit(Number(message.commitTime) / 1000);
+    }
+  }
+
+  #commit(time: number): void {
+    const changes = this.#transaction.changes(Math.ceil(time));
+    // The watermark must hold by both clocks: the server's dates the changes, and the node's dates a request.
+    if (this.#sentAt !== null) this.#watermark = Math.min(this.#sentAt, Math.floor(time));
+    this.#transaction = new Transaction(this.schema, this.link.table);
+    this.#sentAt = null;
+    if (changes) this.sink.push(changes, this.#watermark);
+    else this.sink.reset();
+  }
+}

@@ -1,0 +1,130 @@
+/** Connections to PostgreSQL and the text of its cells. The reader and the feed share them, so they read alike. */
+
+import type { Client, ClientConfig, FieldDef } from 'pg';
+import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { databaseUrl } from '../../locate.js';
+import type { SourceOptions } from '../../source.js';
+import { columnTypeError, importOptional, sourceFailed } from '../../source-error.js';
+import type { FloatKind, SourceRow } from '../../table/source-row.js';
+
+/** The OID of `boolean` in `pg_type`. The server reports a domain under the OID of its base type. */
+const BOOLEAN = 16;
+/** The OIDs of the integer types, numeric, date and the timestamp types. */
+const TYPED = new Set([20, 21, 23, 1700, 1082, 1114, 1184]);
+/**
+ * The types whose text depends on rounding, a locale or a setting. All others are read as the server formats
+ * them.
+ */
+const REFUSED = new Map([
+  [17, 'bytea'],
+  [700, 'real'],
+  [701, 'double precision'],
+  [790, 'money'],
+]);
+/** The OIDs of the floating-point types, which a dialect may consent to. */
+const FLOATS = new Map<number, FloatKind>([
+  [700, 'single'],
+  [701, 'double'],
+]);
+/** The settings on which the text of a value depends. */
+const FORMATS = [
+  "DateStyle = 'ISO, YMD'",
+  "TimeZone = 'UTC'",
+  "IntervalStyle = 'iso_8601'",
+  "client_encoding = 'UTF8'",
+  'extra_float_digits = 3',
+];
+
+/** Returns the statements that fix the text of values, for the current transaction or for the session. */
+export const setFormats = (scope: 'LOCAL' | 'SESSION'): string =>
+  FORMATS.map((setting) => `SET ${scope} ${setting}`).join('; ');
+
+/** Returns the function that turns the server's text of a type into a cell. */
+export const cellParser =
+  (type: number) =>
+  (text: string): string =>
+    type === BOOLEAN ? String(text === 't') : text;
+
+/**
+ * Returns which columns hold typed values and floating-point numbers.
+ * @param wanted the indexes of the needed columns; all by default
+ * @throws `SOURCE_COLUMN_TYPE` if a needed column has no exact reading
+ */
+export function columnTypes(
+  name: string,
+  fields: readonly FieldDef[],
+  { dialect }: SourceOptions,
+  wanted?: ReadonlySet<number>,
+): { typed: boolean[]; floats: SourceRow['floats'] } {
+  let floats: Map<number, FloatKind> | undefined;
+  for (const [column, field] of fields.entries()) {
+    const type = REFUSED.get(field.dataTypeID);
+    if (!type || (wanted && !wanted.has(column))) continue;
+    const float = FLOATS.get(field.dataTypeID);
+    if (!float || dialect?.floats !== 'round') columnTypeError(name, field.name, type);
+    floats = (floats ?? new Map()).set(column, float);
+  }
+  return { typed: fields.map(({ dataTypeID }) => TYPED.has(dataTypeID) || FLOATS.has(dataTypeID)), floats };
+}
+
+/** A client whose queries return cells. */
+export interface Connection {
+  readonly client: Client;
+  /** Closes the connection without waiting for the server. */
+  close(): Promise<void>;
+  /** Closes the connection, and rethrows an error as a `SourceError` without the password. */
+  failed(error: unknown): Promise<never>;
+}
+
+/**
+ * Creates a client, which the caller must connect.
+ * @throws `SourceError`
+ */
+export async function createConnection(
+  address: string,
+  options: SourceOptions,
+  config: ClientConfig & { replication?: 'database' },
+): Promise<Connection> {
+  const url = databaseUrl(address);
+  const { default: pg } = await importOptional(address, 'pg', import('pg'));
+  let client: Client | undefined;
+  const close = async (): Promise<void> => {
+    const ended = client?.end();
+    // An unresponsive server would never close its side of the connection.
+    client?.connection.stream.destroy();
+    await ended;
+  };
+  const failed = async (error: unknown): Promise<never> => {
+    await close();
+    if (isConcordatError(error)) throw error;
+    const { message, code } = error as NodeJS.ErrnoException;
+    const remedy = /row-level security/.test(message)
+      ? '; "rowSecurity": true reads the rows that it shows'
+      : '';
+    const text = (message || String(code)) + remedy;
+    const password = options.password ?? client?.password;
+    return sourceFailed(address, password ? text.replaceAll(password, '…') : text);
+  };
+  try {
+    client = new pg.Client({
+      ...config,
+      connectionString: connectionString(url, options.password),
+      fallback_application_name: 'concordat',
+      types: { getTypeParser: cellParser },
+    });
+  } catch (error) {
+    return failed(error);
+  }
+  // If the connection breaks between two queries, the next one reports it.
+  client.on('error', () => {});
+  return { client, close, failed };
+}
+
+function connectionString(url: URL, password: string | undefined): string {
+  const { searchParams } = url;
+  const host = searchParams.getAll('host').at(-1) || url.hostname || process.env.PGHOST || 'localhost';
+  const isLocal = /^(\/|%2f)|^(localhost|127\.0\.0\.1|\[?::1\]?)$/i.test(host);
+  if (!isLocal && !searchParams.get('sslmode')) searchParams.set('sslmode', 'verify-full');
+  if (password !== undefined) searchParams.set('password', password);
+  return url.href;
+}

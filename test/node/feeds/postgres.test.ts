@@ -1,0 +1,433 @@
+// The PostgreSQL feed on a real server. The expected table is always that of a whole read by the ordinary reader.
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { FedTable } from '../../../src/node/feeds/fed-table.js';
+import type { FeedChange } from '../../../src/node/feeds/feed.js';
+import { PostgresFeed } from '../../../src/node/feeds/postgres/postgres-feed.js';
+import { type ExportSettings, locateExport } from '../../../src/node/service/data-source.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { openSource } from '../../../src/sources/open.js';
+import { readSource } from '../../../src/sources/source.js';
+import { Folder } from '../../cli/folder.js';
+import { PASSWORD, POSTGRES_BIN, startPostgres } from '../../sources/postgres-server.js';
+import { EmbeddedWorld } from '../bank/embedded-world.js';
+import { BANKS, founded, KEYS } from '../service/world.js';
+import { schema as accounts, definition, recordsOf, tableOf } from './tables.js';
+
+const ACCOUNTS = 'CREATE TABLE t (k int PRIMARY KEY, v text)';
+const FULL = 'ALTER TABLE t REPLICA IDENTITY FULL';
+const PUBLISH = 'CREATE PUBLICATION "Bank\'s" FOR TABLE t';
+const FILL = "INSERT INTO t VALUES (1, 'a'), (2, 'b')";
+const READY = `${ACCOUNTS}; ${FULL}; ${PUBLISH}; ${FILL}`;
+const PARTITIONED = `${ACCOUNTS} PARTITION BY RANGE (k); ${FULL};
+  CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (10)`;
+const VIA_ROOT = `${PUBLISH} WITH (publish_via_partition_root)`;
+const READY_PARTITIONED = `${PARTITIONED}; ALTER TABLE low REPLICA IDENTITY FULL; ${VIA_ROOT}; ${FILL};
+  CREATE TABLE high (LIKE t); ALTER TABLE high REPLICA IDENTITY FULL; INSERT INTO high VALUES (11, 'c')`;
+
+interface Setup {
+  readonly schema?: Schema;
+  readonly source?: object;
+  readonly dialect?: object;
+  readonly data?: object;
+  readonly checkEveryMs?: number;
+}
+
+const until = <T>(check: () => T) => vi.waitFor(check, { timeout: 30_000, interval: 20 });
+
+describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, () => {
+  let server: Awaited<ReturnType<typeof startPostgres>>;
+  let folder: Folder;
+  let withoutLogicalLog: unknown;
+  const sql = (text: string) => server.client.query(text);
+  const slots = async () => (await sql('SELECT * FROM pg_replication_slots')).rows;
+
+  beforeAll(async () => {
+    server = await startPostgres();
+    folder = new Folder();
+    withoutLogicalLog = await new PostgresFeed(settingsOf({}), accounts).check().catch((error) => error);
+    folder.remove();
+    await sql('ALTER SYSTEM SET wal_level = logical');
+    await server.restart();
+  }, 120_000);
+  afterAll(() => server.stop());
+  beforeEach(async () => {
+    folder = new Folder();
+    await sql(`DROP PUBLICATION IF EXISTS "Bank's"; DROP SCHEMA public CASCADE; CREATE SCHEMA public`);
+  });
+  afterEach(() => {
+    vi.useRealTimers();
+    folder.remove();
+  });
+
+  function settingsOf({ source, dialect, data }: Setup): ExportSettings {
+    folder.write('password', PASSWORD);
+    if (dialect) folder.write('a.dialect.json', JSON.stringify(dialect));
+    const description = { from: server.url, table: 't', passwordFile: 'password', ...source };
+    const file = folder.write('a.source.json', JSON.stringify(description));
+    return { bank: 'a', data: { source: file, publication: "Bank's", skipBadRows: false, ...data } };
+  }
+
+  /** Keeps a table as a node does, and counts its whole reads. */
+  async function follow(setup: Setup = {}) {
+    const { schema = accounts, checkEveryMs = 3_600_000 } = setup;
+    const settings = settingsOf(setup);
+    const base = memoryBases({ schema, oprf: null }).empty;
+    const readWhole = async () => {
+      const { file, dialect } = locateExport(settings, schema, 0).table;
+      return (await readSource(schema, await openSource(file, { dialect }))).dataset;
+    };
+    const seen = { reads: 0, errors: [] as Error[] };
+    const table = new FedTable(new PostgresFeed(settings, schema), {
+      schema,
+      lateAfterMs: 3_600_000,
+      checkEveryMs,
+      readWhole: async () => {
+        seen.reads++;
+        return claimsOf(base, await readWhole());
+      },
+      report: (error) => seen.errors.push(error as Error),
+    });
+    onTestFinished(() => table.close());
+    const claims = async () => (await table.read(1, base, new AbortController().signal)).claims;
+    const read = async () => tableOf(await claims());
+    const expectSource = async () =>
+      expect(recordsOf(await claims())).toEqual(
+        (await readWhole()).entries.map(({ bytes }) => toHex(bytes)).sort(),
+      );
+    await expectSource();
+    return Object.assign(seen, { table, read, expectSource });
+  }
+
+  it('gives a request everything that was committed before it, without reading the table again', async () => {
+    await sql(`${READY}; CREATE TABLE other (LIKE t); ALTER PUBLICATION "Bank's" ADD TABLE other`);
+    const bank = await follow();
+    await sql("INSERT INTO t VALUES (3, 'c'); UPDATE t SET k = 4 WHERE k = 1; DELETE FROM t WHERE k = 2");
+    await sql("BEGIN; INSERT INTO t VALUES (5, 'undone'); ROLLBACK");
+    await sql("INSERT INTO other VALUES (6, 'other'); TRUNCATE other");
+    expect(await bank.read()).toEqual({ 3: 'c', 4: 'a' });
+    for (let i = 0; i < 20; i++) {
+      await sql(`SET LOCAL synchronous_commit = off; UPDATE t SET v = 'v${i}' WHERE k = 3`);
+      expect(await bank.read()).toEqual({ 3: `v${i}`, 4: 'a' });
+    }
+    expect(bank).toMatchObject({ reads: 1, errors: [] });
+  });
+
+  it('delivers interleaved transactions whole, in the order and with the time of their commits', async () => {
+    await sql(READY);
+    const pushes: { changes: FeedChange[]; before: number }[] = [];
+    let watermark = 0;
+    const push = (changes: Iterable<FeedChange>, time: number) => {
+      const all = [...changes];
+      if (all.length > 0) pushes.push({ changes: all, before: watermark });
+      watermark = time;
+    };
+    const stop = new AbortController();
+    const following = new PostgresFeed(settingsOf({}), accounts).follow({ push, reset() {} }, stop.signal);
+    await until(() => expect(watermark).toBeGreaterThan(0));
+    const slow = await server.connect();
+    await slow.query("BEGIN; INSERT INTO t VALUES (3, 'begun first')");
+    await sql("INSERT INTO t VALUES (4, 'committed first')");
+    const cutOff = Date.now();
+    await until(() => expect(watermark).toBeGreaterThan(cutOff));
+    await slow.query("INSERT INTO t VALUES (5, 'after the cut-off'); COMMIT");
+    await slow.end();
+    await until(() => expect(pushes).toHaveLength(2));
+    stop.abort();
+    await following;
+    expect(pushes.map(({ changes }) => changes.map(({ values }) => values[0]))).toEqual([[4n], [3n, 5n]]);
+    const [first, second] = pushes[1]!.changes;
+    expect(first!.at).toBe(second!.at);
+    expect(first!.at).toBeGreaterThan(pushes[1]!.before);
+    expect(first!.at).toBeLessThanOrEqual(Date.now() + 1);
+  });
+
+  it('follows keys that are swapped under a deferrable constraint', async () => {
+    await sql(READY.replace('PRIMARY KEY', 'PRIMARY KEY DEFERRABLE'));
+    const bank = await follow();
+    await sql('UPDATE t SET k = 3 - k');
+    expect(await bank.read()).toEqual({ 1: 'b', 2: 'a' });
+    expect(bank.reads).toBe(1);
+  });
+
+  it('keeps a long text that an update does not touch', async () => {
+    await sql(
+      `${READY}; ALTER TABLE t ALTER v SET STORAGE EXTERNAL; UPDATE t SET v = repeat('x', 3000) WHERE k = 1`,
+    );
+    const schema = defineSchema({
+      ...definition,
+      fields: { ...definition.fields, v: { type: 'string', maxLength: 4000 } },
+    });
+    const bank = await follow({ schema });
+    await sql('UPDATE t SET k = 7 WHERE k = 1');
+    await bank.expectSource();
+    expect(bank.reads).toBe(1);
+  });
+
+  it('parses cells as a whole read does, whatever the server uses for days and zones', async () => {
+    await sql(`CREATE DOMAIN flag AS boolean;
+      CREATE TABLE t (k int8 PRIMARY KEY, amount numeric(30, 4), day date, at timestamptz, open flag, rate float8,
+        list numeric[], span interval, written text, note text, ignored bytea); ${FULL}; ${PUBLISH}`);
+    const text = { type: 'string', optional: true } as const;
+    const amount = { type: 'decimal', scale: 2 } as const;
+    const schema = defineSchema({
+      ...definition,
+      fields: {
+        ...{ k: { type: 'integer' }, amount, day: { type: 'date' }, at: { type: 'timestamp' } },
+        ...{ open: text, rate: amount, list: text, span: text, written: amount, note: text, absent: text },
+      },
+    });
+    const bank = await follow({ schema, dialect: { floats: 'round', decimal: ',', thousands: '.' } });
+    await sql(`INSERT INTO t VALUES
+      (9007199254740993, 9007199254740993.01, '2024-03-01', '2024-03-01 23:30:00.123+02', true, 0.1::float8 + 0.2,
+        '{0.10,9007199254740993}', '1 day 2 hours', '1.234,50', 'Müller 銀行', 'x'),
+      (2, -0.5, '1969-12-31', '1969-12-31 23:59:59+00', false, 1e3, NULL, NULL, '-1', '', NULL)`);
+    await bank.expectSource();
+    expect(bank.reads).toBe(1);
+  });
+
+  it('follows rows into and out of a selection, in which alone their keys are unique', async () => {
+    await sql(`CREATE TABLE t (k int, v text, state text); ${FULL}; ${PUBLISH};
+      INSERT INTO t VALUES (1, 'new', 'draft'), (1, 'old', 'booked'), (2, 'b', 'booked')`);
+    const bank = await follow({ data: { where: ['state = booked'] } });
+    await sql("UPDATE t SET state = CASE state WHEN 'draft' THEN 'booked' ELSE 'void' END");
+    await sql("DELETE FROM t WHERE v = 'old'");
+    expect(await bank.read()).toEqual({ 1: 'new' });
+    expect(bank.reads).toBe(1);
+  });
+
+  it('reads the table again when the day of asOf moves on', async () => {
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2020, 0, 1, 12), shouldAdvanceTime: true });
+    await sql(`CREATE TABLE t (k int PRIMARY KEY, v date); ${FULL}; ${PUBLISH};
+      INSERT INTO t VALUES (1, '2020-01-01'), (2, '2020-01-02')`);
+    const schema = defineSchema({
+      ...definition,
+      asOf: 'v',
+      fields: { ...definition.fields, v: { type: 'date' } },
+    });
+    const bank = await follow({ schema, data: { asOf: 0 } });
+    vi.setSystemTime(Date.UTC(2020, 0, 2, 12));
+    await bank.expectSource();
+    expect(bank).toMatchObject({ reads: 2, errors: [] });
+  });
+
+  it.each([
+    ['a truncation', READY, "TRUNCATE t; INSERT INTO t VALUES (3, 'c')", { 3: 'c' }],
+    ['a byte order mark', READY, 'UPDATE t SET v = chr(65279) || v WHERE k = 1', { 1: '\ufeffa', 2: 'b' }],
+    [
+      'a pause in the publication',
+      READY,
+      `ALTER PUBLICATION "Bank's" DROP TABLE t; DELETE FROM t; ALTER PUBLICATION "Bank's" ADD TABLE t`,
+      {},
+    ],
+    ['a rewritten column', READY, 'ALTER TABLE t ALTER v TYPE text USING upper(v)', { 1: 'A', 2: 'B' }],
+    ['a replaced column', READY, "ALTER TABLE t DROP v, ADD v text DEFAULT 'x'", { 1: 'x', 2: 'x' }],
+    [
+      'a replaced table',
+      READY,
+      `DROP TABLE t; ${ACCOUNTS}; ${FULL}; INSERT INTO t VALUES (3, 'c'); ALTER PUBLICATION "Bank's" ADD TABLE t`,
+      { 3: 'c' },
+    ],
+    [
+      'an update without its old row',
+      READY,
+      `ALTER TABLE t REPLICA IDENTITY DEFAULT; UPDATE t SET k = 3 WHERE k = 1; ${FULL}`,
+      { 2: 'b', 3: 'a' },
+    ],
+    [
+      'an attached partition',
+      READY_PARTITIONED,
+      'ALTER TABLE t ATTACH PARTITION high FOR VALUES FROM (10) TO (20)',
+      { 1: 'a', 2: 'b', 11: 'c' },
+    ],
+    ['a detached partition', READY_PARTITIONED, 'ALTER TABLE t DETACH PARTITION low', {}],
+    ['a truncated partition', READY_PARTITIONED, 'TRUNCATE low', {}],
+  ])('reads the table again after %s, before the next vote', async (_, setup, change, expected) => {
+    await sql(setup);
+    const bank = await follow();
+    await sql(change);
+    expect(await bank.read()).toEqual(expected);
+    expect(bank).toMatchObject({ reads: 2, errors: [] });
+  });
+
+  it('follows a row from one partition to another', async () => {
+    await sql(`${READY_PARTITIONED}; ALTER TABLE t ATTACH PARTITION high FOR VALUES FROM (10) TO (20)`);
+    const bank = await follow();
+    await sql('UPDATE t SET k = 12 WHERE k = 1');
+    expect(await bank.read()).toEqual({ 2: 'b', 11: 'c', 12: 'a' });
+    expect(bank.reads).toBe(1);
+  });
+
+  it('does not hold a large transaction in memory, but reads the table again', async () => {
+    await sql(READY);
+    const bank = await follow();
+    await sql(
+      `INSERT INTO t SELECT k, repeat('x', 1000000) FROM generate_series(3, 40) k; DELETE FROM t WHERE k > 1`,
+    );
+    expect(await bank.read()).toEqual({ 1: 'a' });
+    expect(bank).toMatchObject({ reads: 2, errors: [] });
+  });
+
+  it.each([
+    ['is invalid', '(3, NULL)'],
+    ['repeats a key', "(3, 'c'), (3, 'd')"],
+  ])('gives no records while a row %s', async (_, rows) => {
+    await sql(READY.replace('PRIMARY KEY', ''));
+    const bank = await follow({ data: { where: ['k > 0'] } });
+    await sql(`INSERT INTO t VALUES ${rows}`);
+    await expect(bank.read()).rejects.toMatchObject({ code: 'CSV_ROW_INVALID' });
+    await sql('DELETE FROM t WHERE k = 3');
+    expect(await bank.read()).toEqual({ 1: 'a', 2: 'b' });
+  });
+
+  it('a change that neither the stream nor the catalog shows is found by the periodic read', async () => {
+    await sql(`CREATE TYPE letter AS ENUM ('a', 'b'); ${READY.replace('v text', 'v letter')}`);
+    const bank = await follow({ checkEveryMs: 50 });
+    await sql("ALTER TYPE letter RENAME VALUE 'a' TO 'z'");
+    await until(() => expect(bank.errors).toMatchObject([{ code: 'FEED_DRIFTED' }]));
+    expect(await bank.read()).toEqual({ 1: 'z', 2: 'b' });
+  });
+
+  it('fails when the table leaves its publication, and when the server restarts, and then recovers', async () => {
+    await sql(READY);
+    const bank = await follow();
+    await sql(`ALTER PUBLICATION "Bank's" DROP TABLE t; DELETE FROM t WHERE k = 1`);
+    const reading = bank.read();
+    await until(() => expect(bank.errors[0]?.message).toMatch(/must include the table/));
+    await sql(`ALTER PUBLICATION "Bank's" ADD TABLE t`);
+    expect(await reading).toEqual({ 2: 'b' });
+    bank.errors.length = 0;
+    await server.restart();
+    await sql("INSERT INTO t VALUES (3, 'c')");
+    expect(await bank.read()).toEqual({ 2: 'b', 3: 'c' });
+    expect(bank.errors[0]).toMatchObject({ code: 'FEED_FAILED' });
+  });
+
+  it('lets the server recycle its log, and leaves no slot behind', async () => {
+    await sql(READY);
+    const bank = await follow();
+    await sql("CREATE TABLE other AS SELECT 'unpublished' AS v");
+    const [{ position }] = (await sql('SELECT pg_current_wal_lsn() AS position')).rows;
+    const passed = `SELECT FROM pg_replication_slots WHERE confirmed_flush_lsn >= '${position}'`;
+    await until(async () => expect((await sql(passed)).rowCount).toBe(1));
+    await bank.table.close();
+    await until(async () => expect(await slots()).toEqual([]));
+  });
+
+  it('on a link that goes silent, the watermark stops, the feed fails, and the server drops the slot', async () => {
+    await sql(READY);
+    const sockets: Socket[] = [];
+    let isCut = false;
+    const proxy = createServer((near) => {
+      const far = connect(server.port, '127.0.0.1');
+      sockets.push(near, far);
+      near.on('error', () => {}).on('data', (data) => isCut || far.write(data));
+      far.on('error', () => {}).on('data', (data) => isCut || near.write(data));
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => {
+      for (const socket of sockets) socket.destroy();
+      proxy.close();
+    });
+    const from = `postgres://bank@127.0.0.1:${(proxy.address() as AddressInfo).port}/postgres`;
+    const bank = await follow({ source: { from, timeoutSeconds: 4 } });
+    bank.errors.length = 0;
+    isCut = true;
+    const cutAt = Date.now();
+    await until(() => {
+      if ((bank.table.status.watermark ?? 0) > cutAt) bank.errors.unshift(new Error('the watermark moved'));
+      expect(bank.table.status.problem).toMatch(/failed/);
+    });
+    expect(bank.errors[0]).toMatchObject({ code: 'FEED_FAILED' });
+    await until(async () => expect(await slots()).toEqual([]));
+  });
+
+  it('says so if an open transaction keeps it from starting, and leaves no slot waiting', async () => {
+    await sql(READY);
+    const open = await server.connect();
+    onTestFinished(() => open.end());
+    await open.query("BEGIN; INSERT INTO t VALUES (3, 'c')");
+    const feed = new PostgresFeed(settingsOf({ source: { timeoutSeconds: 4 } }), accounts);
+    await expect(feed.follow({ push() {}, reset() {} }, new AbortController().signal)).rejects.toThrow(
+      /older transactions/,
+    );
+    await until(async () => expect(await slots()).toEqual([]));
+  });
+
+  it('nodes seal what their feeds bring, and one whose publication is wrong says why it sits out', async () => {
+    await sql(READY);
+    const world = new EmbeddedWorld();
+    onTestFinished(() => world.closeAll().then(() => world.remove()));
+    const { data } = settingsOf({});
+    await world.configure({ data, epochs: { gatherMs: 3000 } });
+    world.alter('d/node.json', { data: { ...data, publication: 'missing' } });
+    for (const bank of BANKS) world.write(`${bank}/manifest.json`, manifestDocument(founded(KEYS, accounts)));
+    await world.open(BANKS, { records: undefined });
+    await world.seal(0, 'abc');
+    await sql("UPDATE t SET v = 'new' WHERE k = 1; DELETE FROM t WHERE k = 2");
+    const [result] = await world.seal(1, 'abc');
+    expect(result).toMatchObject({ rows: [{ k: 1n, v: 'new' }] });
+    expect(await slots()).toHaveLength(3);
+    expect(world.bank('d').status().problems).toEqual([expect.stringContaining('its feed has failed')]);
+    const reason = expect.stringContaining('the publication "missing" does not exist');
+    expect(world.lines).toContainEqual(expect.objectContaining({ bank: 'd', msg: 'feed problem', reason }));
+  }, 120_000);
+
+  it('refuses a server without a logical log', () => {
+    expect(String(withoutLogicalLog)).toMatch(/wal_level = logical/);
+  });
+
+  const numbered = defineSchema({
+    ...definition,
+    key: ['k', 'n'],
+    occurrence: 'n',
+    fields: { ...definition.fields, n: { type: 'integer' } },
+  });
+  const amounts = defineSchema({ ...definition, fields: { k: { type: 'integer' }, v: { type: 'integer' } } });
+  const reader = `DROP ROLE IF EXISTS reader; CREATE ROLE reader LOGIN PASSWORD '${PASSWORD}';
+    GRANT USAGE ON SCHEMA public TO reader; GRANT SELECT ON t TO reader`;
+  it.each<[string, string, Setup?]>([
+    ['does not exist', `${ACCOUNTS}; ${FULL}`],
+    ['ALTER TABLE t REPLICA IDENTITY FULL', `${ACCOUNTS}; ${PUBLISH}`],
+    ['ALTER TABLE low REPLICA IDENTITY FULL', `${PARTITIONED}; ${VIA_ROOT}`],
+    ['publish_via_partition_root', `${PARTITIONED}; ALTER TABLE low REPLICA IDENTITY FULL; ${PUBLISH}`],
+    ['low is unlogged', `${PARTITIONED.replace('TABLE low', 'UNLOGGED TABLE low')}; ${VIA_ROOT}`],
+    ['must publish insert', `${ACCOUNTS}; ${FULL}; ${PUBLISH} WITH (publish = 'insert, update, delete')`],
+    ['has a row filter', `${ACCOUNTS}; ${FULL}; ${PUBLISH} WHERE (k > 0)`],
+    ['"v" is not in the publication', `${ACCOUNTS}; ${FULL}; ${PUBLISH} (k)`],
+    ['"v" is generated', `${READY}; ALTER TABLE t DROP v, ADD v int GENERATED ALWAYS AS (k) STORED`],
+    ['"v" is money', `${READY}; ALTER TABLE t DROP v, ADD v money`],
+    ['inherit from', `${READY}; CREATE TABLE heir () INHERITS (t)`],
+    ['not a view', "CREATE VIEW t AS SELECT 1 AS k, 'a' AS v"],
+    ['unique index on (k)', `CREATE TABLE t (k int, v text, UNIQUE (k, v)); ${FULL}; ${PUBLISH}`],
+    ['not a file or a query', READY, { source: { table: undefined, query: 'SELECT * FROM t' } }],
+    ['cannot number', READY, { schema: numbered }],
+    [
+      'declare "minus"',
+      `${READY}; ALTER TABLE t ADD d int`,
+      { schema: amounts, dialect: { debits: { v: 'd' } } },
+    ],
+  ])('refuses a setup with the message "%s"', async (message, statements, setup = {}) => {
+    await sql(statements);
+    await expect(new PostgresFeed(settingsOf(setup), setup.schema ?? accounts).check()).rejects.toThrow(
+      message,
+    );
+  });
+
+  it('needs only the rights to replicate and to read, and refuses to bypass row-level security', async () => {
+    await sql(`${READY}; ${reader}`);
+    const source = { from: server.url.replace('bank@', 'reader@') };
+    const feed = new PostgresFeed(settingsOf({ source }), accounts);
+    await expect(feed.check()).rejects.toThrow(/replication role|WAL sender/);
+    await sql('ALTER ROLE reader REPLICATION');
+    await (await follow({ source })).table.close();
+    await sql('ALTER TABLE t ENABLE ROW LEVEL SECURITY');
+    await expect(feed.check()).rejects.toThrow(/would bypass it/);
+  });
+});
