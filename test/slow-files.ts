@@ -6,6 +6,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/tools/bench/jobs.test.ts',
   'test/node/base-store.test.ts',
   'test/node/feeds/postgres.test.ts',
+  'test/report/files/tree-file.test.ts',
   'test/cli/commands/cases.test.ts',
   'test/cli/commands/post-quantum.test.ts',
   'test/cli/commands/reveal-sign.test.ts',

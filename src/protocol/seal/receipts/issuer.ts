@@ -32,7 +32,7 @@ export interface SealedResult extends Result {
  * Rebuilds the Merkle tree of a result from its list and the root of its base.
  * @throws `RESULT_NOT_SEALED` if its root is not the seal's
  */
-export function sealedTree(result: Result & Pick<SealedResult, 'seal'>): ResultTree {
+function sealedTree(result: Result & Pick<SealedResult, 'seal'>): ResultTree {
   const tree = new ResultTree(result);
   const { root, header } = result.seal;
   if (!equalBytes(tree.root, root))
