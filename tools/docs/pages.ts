@@ -2,6 +2,7 @@ import { checksPage } from '../../test/checks/page.js';
 import { commandsPage } from './commands.js';
 import { mutationsPage } from './mutations.js';
 import { packagesPage } from './packages.js';
+import { routingPage } from './routing.js';
 
 /** The function that renders each page of docs/generated, by the page's file name without `.md`. */
 export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -9,6 +10,7 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   commands: commandsPage,
   mutations: mutationsPage,
   packages: packagesPage,
+  routing: routingPage,
 };
 
 /** Returns the whole text of one of {@link PAGES}. */

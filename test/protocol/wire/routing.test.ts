@@ -22,7 +22,6 @@ import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { ROUTES, ROUTING_PHASES, type Route, type RoutingPhase } from '../../../src/protocol/wire/routing.js';
-import { textOf } from '../../package/documents.js';
 import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const fixture = await consortium(4, 1);
@@ -357,14 +356,4 @@ describe('a real bank follows the routing table', () => {
         vi.restoreAllMocks();
       }
   });
-});
-
-it('the table in docs/reference/protocol.md equals the one in the code', () => {
-  const cell = (route: Route): string =>
-    route.action === 'buffer' && route.store !== 'messages' ? `buffer (${route.store})` : route.action;
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-  const head = line(['message', ...ROUTING_PHASES.map((phase) => `\`${phase}\``)]);
-  const text = textOf('docs/reference/protocol.md');
-  const [, , ...rows] = text.slice(text.indexOf(head)).split('\n\n')[0]!.split('\n');
-  expect(rows).toEqual(TYPES.map((type) => line([`\`${type}\``, ...ROUTES[type].map(cell)])));
 });
