@@ -19,6 +19,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/receipt.test.ts',
   'test/cli/match-receipt.test.ts',
   'test/matching/receipt.test.ts',
+  'test/protocol/incremental-histories.test.ts',
   'test/protocol/sync/history-sync.test.ts',
   'test/protocol/consensus/view-change.test.ts',
   'test/node/runs.test.ts',

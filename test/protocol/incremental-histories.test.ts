@@ -1,0 +1,233 @@
+/**
+ * Runs random histories through real banks, and compares every epoch with a full epoch: the first one of fresh banks
+ * that have the same inputs, datasets and overrides.
+ */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { sortedRows } from '../../src/data/outcome/result.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { keyDigest } from '../../src/data/records/record.js';
+import {
+  nextOverrideSet,
+  type OverrideSet,
+  signOverrideSet,
+} from '../../src/protocol/config/override-set.js';
+import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
+import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
+import type { SealedOutput } from '../../src/protocol/wire/effects.js';
+import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
+import { sweep } from '../sweep.js';
+import { Hosts } from './fixtures/hosts.js';
+import { consortium, type Fixture, LEDGER, Net } from './fixtures/network.js';
+
+const BANKS = [0, 1, 2, 3];
+const KEYS = [0, 1, 2, 3, 4, 5, 6, 7];
+const EPOCHS = 6;
+const HISTORIES = sweep(3, 40);
+
+/** The versions of a record. Two of them share each amount or note, so disputes can be decided field by field. */
+const VERSIONS = [
+  [10n, 'a'],
+  [10n, 'b'],
+  [20n, 'a'],
+  [30n, 'b'],
+] as const;
+
+/** The version of one key at each bank, or null if the bank lacks the key. */
+type Holdings = readonly (number | null)[];
+
+interface Step {
+  /** The new holdings of each key, or null if they stay as they were. */
+  readonly changes: readonly (Holdings | null)[];
+  /** The bank that is down throughout the epoch, or that crashes and restarts `after` milliseconds into it. */
+  readonly fault: {
+    readonly type: 'absence' | 'crash';
+    readonly bank: number;
+    readonly after: number;
+  } | null;
+  /** Whether the banks bring the override set. */
+  readonly hasOverrides: boolean;
+}
+
+const anyHolding = fc.option(fc.nat(VERSIONS.length - 1), { freq: 3 });
+const anyChange = fc.oneof(
+  { weight: 3, arbitrary: fc.constant(null) },
+  { weight: 2, arbitrary: anyHolding.map((held) => BANKS.map(() => held)) },
+  { weight: 1, arbitrary: fc.tuple(anyHolding, anyHolding).map(([a, b]) => [a, b, b, a]) },
+  { weight: 2, arbitrary: fc.tuple(...BANKS.map(() => anyHolding)) },
+);
+const anyFault = fc.record({
+  type: fc.constantFrom('absence' as const, 'crash' as const),
+  bank: fc.constantFrom(...BANKS),
+  after: fc.integer({ min: 0, max: 1000 }),
+});
+const anyStep: fc.Arbitrary<Step> = fc.record({
+  changes: fc.tuple(...KEYS.map(() => anyChange)),
+  fault: fc.option(anyFault, { freq: 3 }),
+  hasOverrides: fc.boolean(),
+});
+const anyHistory = fc.array(anyStep, { minLength: EPOCHS, maxLength: EPOCHS });
+
+function tableOf(holdings: readonly Holdings[], bank: number): Dataset {
+  const records = holdings.flatMap((held, key) => {
+    const version = held[bank] ?? null;
+    return version === null ? [] : [[BigInt(key), ...VERSIONS[version]!]];
+  });
+  return Dataset.fromRecords(LEDGER, records);
+}
+
+const digestOf = (key: number): Uint8Array => keyDigest(LEDGER, [BigInt(key), 0n, '']);
+
+/** Returns a certified set that gives keys 0 and 1 values, and declares keys 2 and 3 absent. */
+function overrideSetOf({ manifest, secrets, suite }: Fixture, isPrivate: boolean): OverrideSet {
+  const add = KEYS.slice(0, 4).map((key) => ({
+    cells: key < 2 ? [`${key}`, '99', 'by people'] : [`${key}`, null, null],
+    exists: key < 2,
+    reason: 'other',
+    ...(isPrivate && { oprfElement: oprf.elementOf(digestOf(key)) }),
+  }));
+  let set = nextOverrideSet(manifest, null, { add, until: EPOCHS, salt: new Uint8Array(32) });
+  for (const bank of [0, 1])
+    set = signOverrideSet(manifest, null, set, bank, (digest) =>
+      suite.identity.sign(secrets[bank]!.identity, digest),
+    );
+  return set;
+}
+
+const asSortedText = (items: readonly unknown[]): string[] =>
+  items
+    .map((item) => JSON.stringify(item, (_, value) => (typeof value === 'bigint' ? `${value}` : value)))
+    .sort();
+
+/** Returns what a bank learns from an epoch, without the ids and salts that differ from view to view. */
+function learnt({ outcome, seal, inputs }: SealedOutput) {
+  expect(outcome!.root).toEqual(seal.root);
+  const breaks = outcome!.breaks.map(({ id: _, entry, sides, ...rest }) => ({
+    ...rest,
+    record: entry?.values,
+    sides: sides.map((side) => ({ ...side, entry: side.entry?.values })),
+  }));
+  const explanations = outcome!.explanations.map((each) => ({ ...each, keyDigest: toHex(each.keyDigest) }));
+  return {
+    inputs,
+    rows: sortedRows(outcome!).map(({ values }) => values),
+    breaks: asSortedText(breaks),
+    explanations: asSortedText(explanations),
+    totals: seal.totals,
+    unopened: seal.unopened,
+    statistics: outcome!.statistics,
+  };
+}
+
+/** Returns the verified claim of each key's receipt. Under `private`, it is null for a key without a row. */
+function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: SealedOutput) {
+  const signatures = BANKS.flatMap((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? []);
+  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
+  const present = sortedRows(outcome!).map(({ values }) => Number(values[0]));
+  return KEYS.map((key) => {
+    const issue = () => issuer.receipt([`${key}`], { absence: true });
+    if (manifest.oprf && !present.includes(key)) {
+      expect(issue).toThrow('the key has no row');
+      return null;
+    }
+    const { claim } = checkReceipt(manifest, issue(), suite);
+    expect(claim.state === 'present').toBe(present.includes(key));
+    return claim;
+  });
+}
+
+const oprf = (await createPrivateConsortium()).under(5n);
+const parameters = { statistics: 'open' } as const;
+const profiles = [
+  { profile: 'shared', fixture: await consortium(4, 1, { parameters }) },
+  { profile: 'private', fixture: await consortium(4, 1, { parameters, guessing: oprf.manifest.oprf! }) },
+];
+
+describe.each(profiles)('random histories under the $profile profile', ({ profile, fixture }) => {
+  const overrideSet = overrideSetOf(fixture, profile === 'private');
+  /** The situations that the histories reached, which shows that the comparison is not vacuous. */
+  const reached = new Set<string>();
+
+  function startEpoch(net: Net, epoch: number, datasets: readonly Dataset[], overrideSets: OverrideSet[]) {
+    for (const [bank, dataset] of datasets.entries())
+      net.input(bank, { type: 'start', dataset, overrideSets });
+    const sealedAt = (bank: number) => net.output(bank, 'sealed').find((each) => each.epoch === epoch);
+    return function finish(banks: readonly number[]): SealedOutput[] {
+      net.run(300_000, () => banks.every(sealedAt));
+      expect(banks.filter(sealedAt), 'the banks that sealed').toEqual(banks);
+      return banks.map((bank) => sealedAt(bank)!);
+    };
+  }
+
+  function noteSituations({ outcome, table, baseRows }: SealedOutput, removedKeys: Set<number>): void {
+    const { base, list } = outcome!;
+    if (!list.inheritsRows) return;
+    for (const key of KEYS) {
+      const row = base.find(digestOf(key));
+      if (row?.isSuspended) reached.add('suspended row');
+      if (row && removedKeys.delete(key)) reached.add('returning key');
+    }
+    if (base.summary.leaves > base.summary.rows + 1) reached.add('tombstone');
+    if (list.rows.some(({ override }) => override)) reached.add('overridden row');
+    if (list.rows.some(({ values }) => values.includes(undefined))) reached.add('partial row');
+    if (list.undecidedRows.length > 0) reached.add('undecided row');
+    if (table!.rows.length > baseRows!.length) reached.add('contested new key');
+  }
+
+  function checkHistory(history: readonly Step[]): void {
+    const net = new Hosts(fixture, {});
+    const removedKeys = new Set<number>();
+    let holdings: Holdings[] = KEYS.map(() => BANKS.map(() => 0));
+    for (const [epoch, { changes, fault, hasOverrides }] of history.entries()) {
+      holdings = holdings.map((held, key) => changes[key] ?? held);
+      const tables = BANKS.map((bank) => tableOf(holdings, bank));
+      const datasets = profile === 'private' ? tables.map((table) => oprf.withOutputs(table)) : tables;
+      const overrideSets = hasOverrides ? [overrideSet] : [];
+      const before = net.banks[0]!.base!;
+
+      if (fault?.type === 'absence') net.crash(fault.bank);
+      const finish = startEpoch(net, epoch, datasets, overrideSets);
+      if (fault?.type === 'crash') {
+        net.run(fault.after, () => net.banks[fault.bank]!.next.epoch > epoch);
+        if (net.banks[fault.bank]!.next.epoch === epoch)
+          net.restart(fault.bank, datasets[fault.bank], overrideSets);
+      }
+      const { inputs, draft } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
+      if (fault?.type === 'absence') net.restart(fault.bank, null);
+      net.run(300_000, () => net.banks.every(({ next, base }) => next.epoch > epoch && base));
+      expect(net.banks.map(({ base }) => base?.summary)).toEqual(
+        BANKS.map(() => net.banks[0]!.base!.summary),
+      );
+
+      const sealed = inputs.map((bank) => net.output(bank, 'sealed').find((each) => each.epoch === epoch)!);
+      const fresh = new Net(fixture, { absent: BANKS.filter((bank) => !inputs.includes(bank)) });
+      const full = startEpoch(fresh, 0, datasets, draft!.header.overrides ? [overrideSet] : [])(inputs);
+      expect(sealed.map(learnt), `epoch ${epoch}`).toEqual(full.map(learnt));
+      expect(receiptsOf(fixture, sealed[0]!), `epoch ${epoch}`).toEqual(receiptsOf(fixture, full[0]!));
+
+      noteSituations(sealed[0]!, removedKeys);
+      for (const key of KEYS)
+        if (before.find(digestOf(key)) && !sealed[0]!.outcome!.base.find(digestOf(key))) removedKeys.add(key);
+      if (fault && epoch > 0) reached.add(fault.type);
+    }
+    if (BANKS.some((bank) => net.output(bank, 'base-fetched').length > 0)) reached.add('fetched base');
+  }
+
+  it('give the rows, breaks, totals, statistics and receipts of a full epoch', { timeout: 600_000 }, () => {
+    fc.assert(fc.property(anyHistory, checkHistory), { numRuns: HISTORIES, endOnFailure: true });
+    expect([...reached].sort()).toEqual([
+      'absence',
+      'contested new key',
+      'crash',
+      'fetched base',
+      'overridden row',
+      'partial row',
+      'returning key',
+      'suspended row',
+      'tombstone',
+      'undecided row',
+    ]);
+  });
+});
