@@ -12,6 +12,7 @@ import {
   runDecision,
   smallerDecisionScenarios,
 } from './decisions/run.js';
+import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js';
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
@@ -56,6 +57,8 @@ async function epochs(): Promise<Campaign<Scenario>> {
         'an OPRF server proven faulty': oprf.some(({ proven }) => proven.size > 0),
         'a reconfiguration under private': verdict.reconfigured,
       };
+      const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
+      const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
         'a view change': verdict.viewChanged,
         ...crashCoverage(verdict),
@@ -66,6 +69,7 @@ async function epochs(): Promise<Campaign<Scenario>> {
         'a seal of a later run': verdict.laterRun,
         'a locked value of an earlier run': verdict.earlierRun,
         ...(oprf.length > 0 && privateCoverage),
+        ...(scenario.history && baseCoverage),
       };
       return { ...verdict, coverage };
     },
@@ -81,6 +85,7 @@ async function epochs(): Promise<Campaign<Scenario>> {
       'an exhausted budget': 0.15,
       'an OPRF server proven faulty': 0.15,
       'a reconfiguration under private': 0.1,
+      ...MIN_BASE_COVERAGE,
     },
     variants: { names: VARIANTS, of: variantOf },
   };

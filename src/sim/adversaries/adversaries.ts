@@ -20,6 +20,7 @@ import {
   paddedInclusionRequest,
   straggler,
 } from './strategies/amplification.js';
+import { baseBeggar, deadRow, falseBase, falseNewKeys, massRemoval, misplacedClaims, otherBase, restatedBase, slowBase, withheldResult } from './strategies/base.js';
 import { privateVote, slowLeader, staleCertificate } from './strategies/consensus.js';
 import {
   claimant,
@@ -124,6 +125,16 @@ const BUILT_IN = {
   'old-key': oldKey,
   'false-oprf-element': falseOprfElement,
   'stale-run': staleRun,
+  'restated-base': restatedBase,
+  'misplaced-claims': misplacedClaims,
+  'false-new-keys': falseNewKeys,
+  'dead-row': deadRow,
+  'mass-removal': massRemoval,
+  'other-base': otherBase,
+  'false-base': falseBase,
+  'slow-base': slowBase,
+  'base-beggar': baseBeggar,
+  'withheld-result': withheldResult,
 };
 
 /**

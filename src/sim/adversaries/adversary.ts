@@ -2,6 +2,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
+import type { Claims } from '../../data/base/claims.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
@@ -141,6 +142,14 @@ export interface RecordsContext {
   readonly isPrivate?: boolean;
 }
 
+/** The information available to a strategy that alters a bank's claims against the base. */
+export interface ClaimsContext {
+  /** The bank's whole dataset, of which the true claims are a part. */
+  readonly dataset: Dataset;
+  /** A random stream that is the same whenever the bank starts this run again. */
+  readonly random: Random;
+}
+
 /** A replacement for a Byzantine bank's protocol core. */
 export interface ByzantineCore {
   /** Handles one input, as {@link Bank.step} does. */
@@ -176,6 +185,8 @@ export interface Adversary {
   readonly description?: string;
   /** Returns the dataset that the bank uses in an epoch in place of its true one. */
   readonly records?: (dataset: Dataset, context: RecordsContext) => Dataset;
+  /** @internal Returns the claims that the bank makes against a base with rows, in place of its true ones. */
+  readonly claims?: (claims: Claims, context: ClaimsContext) => Claims;
   /**
    * Creates a replacement for the bank's core, which is used in all epochs.
    * @internal
@@ -197,7 +208,7 @@ export interface Adversary {
   readonly trigger?: (context: AttackContext) => boolean;
 }
 
-const HOOKS = ['records', 'accepts', 'attack', 'core', 'oprf'] as const;
+const HOOKS = ['records', 'claims', 'accepts', 'attack', 'core', 'oprf'] as const;
 const MEMBERS: readonly string[] = ['name', 'description', 'trigger', ...HOOKS];
 
 function invalidAdversary(reason: string): never {

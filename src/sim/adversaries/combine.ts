@@ -6,14 +6,16 @@ import { remember } from './toolkit/attack-steps.js';
 /**
  * Combines several strategies in one bank. Each alters the records in turn, the core receives only the inputs
  * that all of them accept, and outgoing messages pass through the attacks in order. Malformed bytes skip the
- * later attacks. If several strategies replace the core, the first one applies.
+ * later attacks. If several strategies replace the core or the claims, the first one applies.
  */
 export function combineAdversaries(strategies: readonly Adversary[]): Adversary {
   const core = strategies.find((each) => each.core)?.core;
+  const claims = strategies.find((each) => each.claims)?.claims;
   const altering = strategies.filter((each) => each.records);
   return {
     name: strategies.map(({ name }) => name).join('+'),
     ...(core && { core }),
+    ...(claims && { claims }),
     ...(altering.length > 0 && {
       records: (dataset, context) =>
         altering.reduce((altered, each) => each.records!(altered, context), dataset),

@@ -25,7 +25,7 @@ export function createTrackedAdversary(
 
 /** Wraps a strategy so that `onDeviation` is called whenever it departs from honest behaviour. */
 function trackDeviations(
-  { records, core, accepts, attack, oprf, ...rest }: Adversary,
+  { records, claims, core, accepts, attack, oprf, ...rest }: Adversary,
   onDeviation: () => void,
 ): Adversary {
   const reportIf = <T>(hasDeviated: boolean, result: T): T => {
@@ -38,6 +38,12 @@ function trackDeviations(
       records: (dataset, context) => {
         const altered = records(dataset, context);
         return reportIf(altered !== dataset, altered);
+      },
+    }),
+    ...(claims && {
+      claims: (own, context) => {
+        const altered = claims(own, context);
+        return reportIf(altered !== own, altered);
       },
     }),
     ...(oprf && {

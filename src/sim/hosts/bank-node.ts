@@ -1,8 +1,10 @@
 import type { BaseStore } from '../../data/base/base.js';
+import { type Claims, claimsOf } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
@@ -40,6 +42,8 @@ export interface BankNodeOptions {
   readonly dataset: Dataset;
   /** Whether the bank does not start the first epoch by itself. */
   readonly sitsOut?: boolean;
+  /** Returns the override sets that the host knows in an epoch. */
+  readonly overrideSets?: (epoch: number) => readonly OverrideSet[] | undefined;
   readonly adversary: Adversary | null;
   /** Computes the result when the core requests it. */
   readonly reconcile: Reconcile;
@@ -100,6 +104,11 @@ export class BankNode extends Host {
   /** The bank's core. A restart replaces it. */
   get bank(): Bank {
     return this.#bank;
+  }
+
+  /** The bank's store of bases. The loss of the disk replaces it. */
+  get bases(): BaseStore {
+    return this.#store.bases;
   }
 
   /** Starts the first epoch. */
@@ -190,7 +199,17 @@ export class BankNode extends Host {
     this.#dataset = latest.dataset;
     this.#store.storeRun(latest.run, latest.dataset, this.#bank.neededRuns);
     this.options.onStart?.(epoch, latest.run);
-    return { type: 'start', ...latest };
+    const overrideSets = this.options.overrideSets?.(epoch);
+    return { type: 'start', run: latest.run, overrideSets, ...this.#recordsOf(latest.dataset, latest.run) };
+  }
+
+  /** Returns the records with which the bank takes part in a run: its dataset, or its adversary's false claims. */
+  #recordsOf(dataset: Dataset, run: number): { dataset: Dataset } | { claims: Claims } {
+    const { adversary, tools } = this.options;
+    const { base, next } = this.#bank;
+    if (!adversary?.claims || !tools || !base?.summary.rows) return { dataset };
+    const random = tools.random.fork(`claims/${next.epoch}/${run}`);
+    return { claims: adversary.claims(claimsOf(base, dataset), { dataset, random }) };
   }
 
   /** Reports an output, and returns the inputs with which the host answers it immediately. */
@@ -201,8 +220,11 @@ export class BankNode extends Host {
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
       case 'sealed':
         return this.#store.pruningAfter(output.epoch);
-      case 'records-request':
-        return [{ ...output, type: 'stored-records', dataset: this.#store.loadRun(output.run) }];
+      case 'records-request': {
+        const dataset = this.#store.loadRun(output.run);
+        const records = dataset ? this.#recordsOf(dataset, output.run) : { dataset };
+        return [{ ...output, type: 'stored-records', ...records }];
+      }
       case 'history-request':
         return [this.#store.answerHistoryRequest(output.request)];
       case 'prove':

@@ -1,10 +1,11 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { siblingBases } from '../../data/base/base-store.js';
+import { memoryBases, siblingBases } from '../../data/base/base-store.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
 import {
   beginRecord,
@@ -70,6 +71,8 @@ export class SimulatedConsortium {
   #current!: RunningEpoch;
   /** The planned runs of the current epoch, with the datasets that the banks commit to. */
   #runs: readonly Required<PlannedRun>[] = [];
+  /** The override sets that the hosts know, by epoch. */
+  readonly #overrideSets = new Map<number, readonly OverrideSet[] | undefined>();
   /** The pairs of honest bank and epoch for which the bank has reported the seal. */
   readonly #reportedSeals = new Set<string>();
   /** The reply to the latest call of `signReconfiguration`. */
@@ -120,6 +123,7 @@ export class SimulatedConsortium {
       privacy: privacyFacts(options, manifest),
       skipsRecomputation: options.skipsRecomputation,
       honest: this.#honest(),
+      bases: { empty: memoryBases(manifest).empty, storeOf: (bank) => this.#nodes[bank]!.bases },
       clock: {
         deltaMs: network.deltaMs,
         provingMs: manifest.proofs?.provingTime ?? 0,
@@ -179,8 +183,13 @@ export class SimulatedConsortium {
         mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,
         sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0,
+        overrideSets: (epoch) => this.#overrideSets.get(epoch),
         adversary,
-        reconcile,
+        reconcile: (request) => {
+          const outcome = reconcile(request);
+          this.checker.onComputed(index, outcome);
+          return outcome;
+        },
         prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
         tools: adversary && {
           index,
@@ -383,6 +392,8 @@ export class SimulatedConsortium {
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
+    const honest = this.#honest().map((bank) => this.#current.datasets[bank]!);
+    this.#overrideSets.set(this.#epoch, this.options.overrideSets?.(this.#epoch, this.consortium, honest));
     this.#runs = (this.options.runs?.(this.#epoch) ?? []).map((planned) => {
       const own = planned.datasets && this.#committed(planned.datasets);
       if (own) this.checker.addRun(planned.run, own);
@@ -450,6 +461,7 @@ export class SimulatedConsortium {
     this.#current.finished.delete(bank);
     this.#current.crashes++;
     if (torn) this.#current.torn++;
+    if (disk) this.checker.onBasesLost(bank);
     if (disk !== 'lost') return;
     this.#current.lost++;
     this.checker.onStorageLoss(bank);

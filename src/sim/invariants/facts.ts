@@ -1,3 +1,4 @@
+import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Profile } from '../../protocol/config/parameters.js';
 
@@ -34,6 +35,8 @@ export interface CheckerFacts {
   readonly maxDifferences?: number;
   /** Enables the checks of the `private` profile's promises. */
   readonly privacy?: PrivacyFacts | undefined;
+  /** Enables the checks of bases. `storeOf` returns the store that a bank has now. */
+  readonly bases?: { readonly empty: Base; readonly storeOf: (bank: number) => BaseStore };
   /** The indices of the honest banks. */
   readonly honest: readonly number[];
   /**

@@ -1,7 +1,10 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
-import type { ConflictRow, ConflictTable } from '../../data/conflict/conflict.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { BaseRow } from '../../data/base/base.js';
+import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { type Override, readOverride } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
+import type { Value } from '../../data/schema/value.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 
 /** The classification of a key. It uses the protocol's classes, but is computed independently. */
@@ -32,6 +35,8 @@ export interface TrueKey extends ExpectedClassification {
   readonly row: ConflictRow | null;
   /** Whether the holder threshold or the disclosure rate limit keeps the key's records from being opened. */
   readonly closed: boolean;
+  /** The agreed override of the key, if the key is disputed and not known to be absent. */
+  readonly override?: { readonly exists: boolean; readonly values: readonly (Value | undefined)[] } | undefined;
 }
 
 /** The facts that the checker has collected by the end of an epoch. */
@@ -44,6 +49,10 @@ export interface EpochFacts {
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   /** The number of records by which each bank's rate limit is lowered. The default is 0 for all. */
   readonly penalties?: readonly number[];
+  /** The agreed overrides. There are none by default. */
+  readonly overrides?: readonly Override[];
+  /** The rows of the epoch's base, by key digest (hex). There are none by default. */
+  readonly base?: ReadonlyMap<string, BaseRow>;
 }
 
 /**
@@ -68,7 +77,7 @@ export class GroundTruth {
   readonly closed: ReadonlySet<string>;
   /**
    * The positions of the inputs that disclose their record, by row id (hex), for each row that is subject to
-   * the rate limit. The list is empty for a closed row.
+   * the rate limit. The list is empty for a closed row. The base's version is disclosed by nobody.
    */
   readonly disclosing: ReadonlyMap<string, readonly number[]>;
   /** Descriptions of the errors in the conflict table. */
@@ -81,12 +90,19 @@ export class GroundTruth {
     const wrong: string[] = [];
     const rows = new Map(table?.rows.map((row) => [toHex(row.id), row]));
     this.keyOfRow = keysOfRows([...requests.values()]);
-    this.disclosing = table ? disclosingIn(table, facts, epoch) : new Map();
-    this.closed = new Set([...this.disclosing].flatMap(([id, places]) => (places.length === 0 ? [id] : [])));
+    const { disclosing, closed: closedRows } = disclosingIn(table?.rows ?? [], facts, epoch);
+    this.disclosing = disclosing;
+    this.closed = closedRows;
     if (table?.rows.some((row) => revealsClosedVersion(row, this.disclosing.get(toHex(row.id)))))
       wrong.push('the table shows versions that stay closed');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
+    const overrides = new Map(
+      epoch.overrides?.map((override) => {
+        const { keyDigest, values } = readOverride(facts.schema, override);
+        return [toHex(keyDigest), { exists: override.exists, values }];
+      }),
+    );
     const keys = new Map<string, TrueKey>();
     for (const [key, { held, entries }] of heldKeys(
       datasets,
@@ -96,6 +112,8 @@ export class GroundTruth {
       const row = rowOfKey.get(key) ?? null;
       if (row && !matchesHonestInputs(row, held, isTrusted))
         wrong.push(`the table has ${nameKey(key)} differently from what honest banks hold`);
+      if (row && !marksBaseVersion(row, held, entries, epoch.base?.get(key)))
+        wrong.push(`the table misstates who holds the base's version of ${nameKey(key)}`);
       const claimed = table
         ? held.map((own, place) => (isTrusted[place] ? own : claimOf(row, held, isTrusted, place)))
         : held;
@@ -108,7 +126,8 @@ export class GroundTruth {
         wrong.push(`the table closes ${nameKey(key)}, which is settled`);
       // Spreading `standing` would take longer than all the checks above.
       const { class: keyClass, winner, support, exists } = standing;
-      keys.set(key, { class: keyClass, winner, support, exists, held: claimed, entries, row, closed });
+      const override = keyClass === 'disputed' && exists !== false ? overrides.get(key) : undefined;
+      keys.set(key, { class: keyClass, winner, support, exists, held: claimed, entries, row, closed, override });
     }
     this.keys = keys;
     this.contested = [...keys].filter(([, { row }]) => row !== null);
@@ -162,7 +181,7 @@ export const isOpenable = ({ class: keyClass, exists }: ExpectedClassification):
 /**
  * Computes which inputs disclose their record of each row, in order of key id. For a disputed row, at most f
  * + 1 holders of each version open it. For a row settled by at most 2f inputs, the winner's holders send it.
- * A bank that has reached its rate limit is skipped.
+ * A bank that has reached its rate limit is skipped. Holders of the base's version count, but disclose nothing.
  *
  * A row stays closed unless all of these hold:
  * - More than f of those holders are below their rate limit.
@@ -170,14 +189,15 @@ export const isOpenable = ({ class: keyClass, exists }: ExpectedClassification):
  * - Under the `private` profile, more than 2f inputs hold the key.
  */
 function disclosingIn(
-  table: ConflictTable,
+  rows: readonly ConflictRow[],
   facts: CheckerFacts,
   { inputs, penalties = [] }: EpochFacts,
-): Map<string, readonly number[]> {
+): Pick<GroundTruth, 'disclosing' | 'closed'> {
   const { faults } = facts;
   const disclosing = new Map<string, readonly number[]>();
+  const closed = new Set<string>();
   const allowance = inputs.map((bank) => facts.rateLimit - (penalties[bank] ?? 0));
-  const ordered = table.rows
+  const ordered = rows
     .map((row) => ({ row, id: toHex(row.id) }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { row, id } of ordered) {
@@ -188,20 +208,37 @@ function disclosingIn(
     const relevant = [...held.keys()].filter((place) =>
       narrow ? held[place] === standing.winner : held[place] !== null,
     );
-    const able = relevant.filter((place) => allowance[place]! > 0);
+    const hasBaseVersion = (place: number): boolean => row.column[place] === row.baseVersion;
+    const able = relevant.filter((place) => allowance[place]! > 0 || hasBaseVersion(place));
     const exhausted = relevant.filter((place) => !able.some((other) => held[other] === held[place]));
     const isProtected =
       facts.profile === 'private' && held.filter((version) => version !== null).length <= 2 * faults;
     const isDisclosed = !isProtected && able.length > faults && (narrow || exhausted.length <= faults);
-    const places = !isDisclosed
+    if (!isDisclosed) closed.add(id);
+    const chosen = !isDisclosed
       ? []
       : narrow
         ? able
         : able.filter((place, i) => able.slice(0, i).filter((o) => held[o] === held[place]).length <= faults);
+    const places = chosen.filter((place) => !hasBaseVersion(place));
     for (const place of places) allowance[place]!--;
     disclosing.set(id, places);
   }
-  return disclosing;
+  return { disclosing, closed };
+}
+
+/** Returns whether a row marks as the base's version exactly what the honest inputs share with the base. */
+function marksBaseVersion(
+  { column, baseVersion }: ConflictRow,
+  held: readonly (string | null)[],
+  entries: ReadonlyMap<string, Entry>,
+  baseRow: BaseRow | undefined,
+): boolean {
+  return held.every((digest, place) => {
+    if (digest === null) return true;
+    const isInBase = baseRow !== undefined && equalBytes(baseRow.bytes, entries.get(digest)!.bytes);
+    return isInBase === (column[place] === baseVersion);
+  });
 }
 
 /** Returns whether a rate-limited row reveals the digest of a version that no input discloses. */
@@ -214,7 +251,8 @@ const revealsClosedVersion = (
 
 function keysOfRows(requests: readonly ReconcileRequest[]): Map<string, string> {
   const keys = new Map<string, string>();
-  for (const { local, versions } of requests) {
+  for (const { local, versions, baseRows } of requests) {
+    for (const [row, { keyDigest }] of baseRows) keys.set(toHex(row.id), toHex(keyDigest));
     for (const [row, entry] of local) keys.set(toHex(row.id), toHex(entry.keyDigest));
     for (const [row, entries] of versions)
       for (const entry of entries) if (entry) keys.set(toHex(row.id), toHex(entry.keyDigest));

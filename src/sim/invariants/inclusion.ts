@@ -103,14 +103,16 @@ export function checkVersions(
     const opening = new Set(
       truth.disclosing.get(toHex(row.id))?.flatMap((place) => (isHonest(place) ? row.column[place]! : [])),
     );
-    for (const [digest] of entries) {
+    for (const [digest, { bytes }] of entries) {
       const version = row.column[held.indexOf(digest)]!;
       const opened = given.get(toHex(row.id))?.[version - 1];
-      if (opened && toHex(opened.digest) !== digest)
+      // The base has no OPRF output for its record, so only the bytes of that version can be compared.
+      const isBaseVersion = version === row.baseVersion;
+      if (opened && !(isBaseVersion ? equalBytes(opened.bytes, bytes) : toHex(opened.digest) === digest))
         alarm('result', `${name} was given another version of ${nameKey(key)} than its holders have`);
       if (opened) continue;
       isComplete = false;
-      if (facts.timely && opening.has(version))
+      if (isBaseVersion || (facts.timely && opening.has(version)))
         alarm('inclusion', `${name} was not given a version of ${nameKey(key)} that an honest input holds`);
     }
   }

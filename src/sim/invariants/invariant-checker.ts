@@ -9,14 +9,17 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
+import type { Override } from '../../data/outcome/override.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
 import { AccountabilityChecker, EvidenceChecker } from './accountability.js';
 import { MessageSizeChecker, ResponseRateChecker } from './amplification.js';
+import { BaseChecker } from './base.js';
 import { checkBreaks } from './breaks.js';
 import { DisclosureChecker } from './disclosure.js';
 import { checkCheckpoint, checkPenalties, penaltiesInEpoch } from './disclosure-penalty.js';
@@ -69,6 +72,8 @@ export class InvariantChecker {
   #epoch = 0;
   /** The datasets of the sealed run; until there is a seal, those of the epoch. */
   #datasets: readonly Dataset[] = [];
+  /** The datasets of the epoch's runs that have none of their own. */
+  #firstDatasets: readonly Dataset[] = [];
   readonly #runs = new Map<number, readonly Dataset[]>();
   #freshness: FreshnessChecker;
   #values = new Map<number, string>();
@@ -99,6 +104,9 @@ export class InvariantChecker {
   readonly #evidence: EvidenceChecker;
   readonly #responses: ResponseRateChecker;
   readonly #privacy: PrivacyChecker | undefined;
+  readonly #bases: BaseChecker | undefined;
+  /** The overrides of the sealed draft. */
+  #overrides: readonly Override[] = [];
 
   /** Creates a checker from facts that no bank knows, such as which banks are honest. */
   constructor(private readonly facts: CheckerFacts) {
@@ -116,6 +124,7 @@ export class InvariantChecker {
     this.#evidence = new EvidenceChecker(facts, this.#alarm);
     this.#responses = new ResponseRateChecker(facts, this.#alarm);
     this.#privacy = facts.privacy && new PrivacyChecker(facts, facts.privacy, this.#alarm);
+    if (facts.bases && !facts.skipsRecomputation) this.#bases = new BaseChecker(facts, facts.bases, this.#alarm);
   }
 
   /**
@@ -126,10 +135,13 @@ export class InvariantChecker {
   beginEpoch(epoch: number, datasets: readonly Dataset[], absent: ReadonlySet<number> = new Set()): void {
     this.#absent = absent;
     this.#privacy?.beginEpoch(epoch, datasets);
+    this.#bases?.beginEpoch(epoch);
+    this.#overrides = [];
     this.#previous = this.#ended;
     this.#ended = null;
     this.#epoch = epoch;
     this.#datasets = datasets;
+    this.#firstDatasets = datasets;
     this.#runs.clear();
     this.#freshness = new FreshnessChecker(this.facts, this.#alarm);
     this.#values = new Map();
@@ -163,6 +175,16 @@ export class InvariantChecker {
     this.#recoveries.onStorageLoss(bank, this.#epoch);
   }
 
+  /** Records that an honest bank has lost its bases, whether or not it knows that its log is gone too. */
+  onBasesLost(bank: number): void {
+    this.#bases?.onStorageLoss(bank);
+  }
+
+  /** Records a result that a bank's host has computed and stored. */
+  onComputed(bank: number, { base }: Outcome): void {
+    if (this.#honest.has(bank)) this.#bases?.onResult(base.summary.root);
+  }
+
   /** Records that an honest bank has restarted. */
   onRestart(bank: number): void {
     this.#recoveries.onRestart(bank);
@@ -183,8 +205,10 @@ export class InvariantChecker {
     this.#onAccusation(bank, output);
     if (output.type === 'skipped') checkCheckpoint(this.facts, this.#seals, bank, output.chain, this.#alarm);
     if (output.type === 'sealed') this.#schedule.onSealed(bank, output.seal);
-    if (output.type === 'sealed' && !this.#seals.has(output.epoch))
+    if (output.type === 'sealed' && !this.#seals.has(output.epoch)) {
       this.#seals.set(output.epoch, output.seal);
+      this.#bases?.onSeal(output.seal);
+    }
     if ('epoch' in output && output.epoch !== this.#epoch) {
       this.#onEarlierEpoch(bank, output);
       return;
@@ -212,6 +236,7 @@ export class InvariantChecker {
       this.#timing.onMessage(from, to, message);
     }
     if (!this.#honest.has(from)) return;
+    this.#bases?.onMessage(from, to, message, (run) => (this.#runs.get(run) ?? this.#firstDatasets)[from]!);
     this.#responses.onMessage(from, to, message);
     this.#sizes.onMessage(from, to, message);
     this.#equivocations.onMessage(from, message);
@@ -255,6 +280,8 @@ export class InvariantChecker {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
+      overrides: this.#overrides,
+      ...(this.#bases && { base: this.#bases.rows }),
       penalties: penaltiesInEpoch(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {
@@ -271,6 +298,8 @@ export class InvariantChecker {
       if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#outliers, this.#alarm);
       this.#checkResults(epoch, truth);
     }
+    const isJudged = this.#requests.size > 0 && this.facts.decides !== 'host';
+    if (seal) this.#bases?.endEpoch(seal, isJudged ? truth : null);
     disclosures.check(epoch, truth);
     this.#previous?.checkRecords();
     this.#ended = {
@@ -333,7 +362,7 @@ export class InvariantChecker {
     if (!this.isExcused(bank)) this.#timing.onAgreed(bank);
   }
 
-  #onSealed(bank: number, { seal, outcome, inputs }: Extract<Output, { type: 'sealed' }>): void {
+  #onSealed(bank: number, { seal, outcome, inputs, draft }: Extract<Output, { type: 'sealed' }>): void {
     const root = toHex(seal.root);
     for (const [other, earlier] of this.#sealed)
       if (earlier.root !== root) {
@@ -345,6 +374,7 @@ export class InvariantChecker {
     this.#sealed.set(bank, { root, outcome });
     if (!this.isExcused(bank)) this.#timing.onSealed(bank);
     this.#inputs ??= inputs;
+    if (draft) this.#overrides = overrideSetIn(draft)?.overrides ?? [];
     this.#datasets = this.#runs.get(seal.header.run ?? 0) ?? this.#datasets;
   }
 
@@ -394,6 +424,10 @@ export class InvariantChecker {
       if (keyClass === 'settled' && 2 * support <= voices.length)
         this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
+    const stated = this.#seals.get(this.#epoch)?.totals?.unanimous;
+    const unanimous = [...truth.keys.values()].filter((key) => key.class === 'unanimous').length;
+    if (this.#bases && requests.size > 0 && this.facts.decides !== 'host' && stated !== unanimous)
+      this.#alarm('result', `the seal counts ${stated} unanimous keys, but there are ${unanimous}`);
     const distinct = new DistinctRows();
     for (const [bank, { outcome }] of this.#sealed) {
       const request = requests.get(bank);

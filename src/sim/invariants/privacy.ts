@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dispersal, Slice } from '../../crypto/slices/dispersal.js';
 import { checkSlice, open } from '../../crypto/slices/slices.js';
+import { rowOf } from '../../data/base/leaf.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
@@ -9,6 +10,7 @@ import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_CLAIMS } from '../../protocol/dispersal/slice-header.js';
 import { decodePadded } from '../../protocol/dispersal/slice-payload.js';
+import { STEP_HEIGHT } from '../../protocol/wire/base-messages.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts, PrivacyFacts } from './facts.js';
 
@@ -44,6 +46,7 @@ interface EpochKnowledge {
  *
  * - A record reaches a bank that lacks it only if 2f + 1 banks can hold its key in that epoch. With b Byzantine banks, which may
  *   claim any key, that takes 2f + 1 − b honest holders, and so at least f + 1.
+ * - The same holds for the records in a transfer of a base, in some epoch so far.
  * - No sketch is made of plain digests, against which guesses could be tested without an OPRF evaluation. `OprfChecker` counts
  *   the evaluations.
  * - No statistics are opened unless the consortium chose them.
@@ -94,6 +97,8 @@ export class PrivacyChecker {
     if (message.type === 'commitment') this.#onSketch(from, message);
     if (message.type === 'slices') this.#onSlices(from, to, message);
     if (message.type === 'release') this.#onRelease(from, to, message);
+    if (message.type === 'base-part' && message.height === STEP_HEIGHT)
+      for (const leaf of message.children.flat()) this.#onLeaf(to, leaf);
     if (message.type === 'records')
       for (const { record } of message.records) {
         const entry = this.#protectedEntry(message.epoch, record);
@@ -109,6 +114,23 @@ export class PrivacyChecker {
         for (const root of dispersal.roots)
           for (const dealing of this.#dealings.get(root) ?? [])
             this.#checkDealing(epoch, dealer, dispersal, dealing);
+  }
+
+  /** Checks a leaf of a base. Its record must stem from an epoch in which enough honest banks held the key. */
+  #onLeaf(to: number, leaf: Uint8Array): void {
+    const { schema } = this.facts;
+    const row = rowOf({ schema, oprf: this.privacy.oprfElementBytes > 0 ? {} : null }, 0, leaf);
+    if (!row) return;
+    const entry = entryOf(schema, row.bytes);
+    const mayStemFrom = ([epoch, { datasets }]: [number, EpochKnowledge]): boolean => {
+      const holders = this.#honestHolders(epoch, entry);
+      const versions = new Set(holders.map((bank) => toHex(datasets[bank]!.get(entry.keyDigest)!.digest)));
+      // If the holders disagree, the rules may combine their fields into a record that none of them has.
+      return holders.length >= this.#threshold && (versions.size > 1 || versions.has(toHex(entry.digest)));
+    };
+    if ([...this.#epochs].some(mayStemFrom)) return;
+    const key = toHex(entry.keyDigest).slice(0, 8);
+    this.#report(`${this.#name([to])} fetches a record under key ${key} that too few honest banks held`);
   }
 
   #onNewView({ epoch, view, saltProof }: MessageOf<'new-view'>): void {

@@ -87,6 +87,7 @@ export function checkProofs(
     const named = rows.flatMap((row) => {
       const version = row.column[inputs.indexOf(bank)];
       if (!version) return [];
+      if (version === row.baseVersion) return entryOf(schema, request.baseRows.get(row)!.bytes);
       if (!row.digests[version - 1]) free++;
       return request.versions.get(row)?.[version - 1] ?? [];
     });

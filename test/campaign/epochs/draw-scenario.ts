@@ -7,6 +7,7 @@ import type { NetworkModel, Partition } from '../../../src/sim/network/network.j
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
+import { BASE_STRATEGIES, withHistory } from './history.js';
 import { withPrivateProfile } from './private-profile.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
@@ -22,6 +23,8 @@ const PRIVATE_SHARE = 1 / 3;
 const PROOFS_SHARE = 0.1;
 /** The share of scenarios whose epochs have several runs. Those with a reconfiguration have none. */
 const RUNS_SHARE = 0.25;
+/** The share of scenarios with a history, by absence rule. Under `abstain` every epoch starts from the empty base. */
+const HISTORY_SHARES = { vote: 0.85, abstain: 0.1 };
 /** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
 const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
 /**
@@ -63,13 +66,16 @@ export const variantOf = ({ oprf: guessing, statistics, provenRows, absence = 'v
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {
-  const scenario = drawWithoutRuns(seed);
+  const drawn = drawWithoutRuns(seed);
+  const history = new Random(seed).fork('history');
+  const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
+  const scenario = hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn;
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
 }
 
-/** Draws the scenario of a seed as it is before runs are added. */
+/** Draws the scenario of a seed as it is before a history and runs are added. */
 export function drawWithoutRuns(seed: number): Scenario {
   const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
   return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
@@ -161,7 +167,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
       const strategies = random
         .shuffle(
           Object.keys(adversaries).filter(
-            (name) => !PROVING.includes(name) && !OPRF_STRATEGIES.includes(name) && name !== 'stale-run',
+            (name) => !PROVING.includes(name) && ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) && name !== 'stale-run',
           ),
         )
         .slice(0, several);

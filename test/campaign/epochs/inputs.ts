@@ -5,6 +5,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { applyHistory } from './history.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** Returns the names of the banks of the genesis manifest. */
@@ -54,18 +55,20 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
   const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
-  const generated = scenario.oprf
-    ? generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!
-    : generate(options);
+  const { history, oprf } = scenario;
+  const untilNow = (change: number) => generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change });
+  let generated: GeneratedDatasets;
+  if (history) generated = applyHistory(history, untilNow(history.changed), seed);
+  else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);
   return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
 }
 
 /**
  * Generates the datasets of a later run of an epoch. Every bank replaces some of its records by those that it
- * would hold in an unrelated epoch, and drops others.
+ * would hold in another epoch, and drops others.
  */
 export function runDatasetsOf(scenario: Scenario, epoch: number, place: number): Dataset[] {
-  const other = datasetsOf(scenario, epoch + 1000 * place);
+  const other = datasetsOf(scenario, epoch + (scenario.history ? 1 : 1000) * place);
   const { truth, datasets } = datasetsOf(scenario, epoch);
   const dropped = truth.entries.filter((_, i) => i % 5 === place);
   const changed = other.truth.entries.filter((_, i) => i % 3 === 0);

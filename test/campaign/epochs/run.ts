@@ -1,6 +1,7 @@
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
+import type { OverrideSet } from '../../../src/protocol/config/override-set.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
@@ -14,8 +15,10 @@ import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consorti
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { violationOf } from '../campaign.js';
 import { slowestNetwork } from '../worst-case-networks.js';
+import { BaseCoverage, type BaseSituation } from './base-coverage.js';
 import { checkCost, costOf } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
+import { drawOverrideSet } from './history.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
@@ -43,6 +46,8 @@ export interface EpochVerdict {
   readonly laterRun: boolean;
   /** Whether an honest bank needed the stored records of a run that it had left. */
   readonly earlierRun: boolean;
+  /** The situations of incremental epochs that occurred. */
+  readonly situations: ReadonlySet<BaseSituation>;
   /** The OPRF rounds; empty under the shared profile. */
   readonly oprf: readonly OprfRecord[];
   /**
@@ -66,6 +71,7 @@ export class EpochCampaign {
   readonly #keys: BankKeys[] = [];
   #reconfigured = false;
   #earlierRun = false;
+  #situations = new Set<BaseSituation>();
 
   /**
    * @param suite the cryptography that the banks use
@@ -86,6 +92,7 @@ export class EpochCampaign {
     const acted = new Set<string>();
     this.#reconfigured = false;
     this.#earlierRun = false;
+    this.#situations = new Set();
     let violations: string[];
     try {
       violations = this.#check(scenario, records, acted);
@@ -103,6 +110,7 @@ export class EpochCampaign {
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
       laterRun: sealed.some(({ epoch, seal }) => seal.header.run !== plannedRuns(scenario, epoch)[0]?.run),
       earlierRun: this.#earlierRun,
+      situations: this.#situations,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
@@ -144,6 +152,7 @@ export class EpochCampaign {
       ...options,
       banks: options.banks.map(({ id }, i) => ({ id, dataset: first![i]! })),
       adversaries: new Map(),
+      onOutput: () => {},
       network: slowestNetwork(options.network, banks),
     });
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
@@ -158,6 +167,8 @@ export class EpochCampaign {
     acted: Set<string>,
   ): SimulatedConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
+    const coverage = new BaseCoverage(this.#situations);
+    let overrideSet: OverrideSet | undefined;
     return {
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
@@ -172,9 +183,15 @@ export class EpochCampaign {
       ...(scenario.farLinks && { startsMs: startsOf(scenario) }),
       runs: scenario.runs && ((epoch) => plannedRuns(scenario, epoch)),
       undecidedViews: scenario.runs && scenario.undecidedViews,
-      onOutput: (bank, { type }) => {
-        this.#earlierRun ||=
-          type === 'records-request' && scenario.byzantine.every((each) => each.bank !== bank);
+      overrideSets: (epoch, members, honest) => {
+        if (epoch < (scenario.history?.overriddenFrom ?? Infinity)) return [];
+        overrideSet ??= drawOverrideSet(members, honest, this.#suite, new Random(scenario.seed).fork('overrides'));
+        return [overrideSet];
+      },
+      onOutput: (bank, output) => {
+        if (scenario.byzantine.some((each) => each.bank === bank)) return;
+        this.#earlierRun ||= output.type === 'records-request';
+        coverage.onOutput(bank, output);
       },
       suite: this.#suite,
       seed: scenario.seed,

@@ -66,10 +66,26 @@ export interface Scenario {
   readonly runs?: readonly (readonly (number | null)[])[];
   /** The number of first views of each epoch whose commit votes are lost; it requires `runs`. */
   readonly undecidedViews?: number;
+  /** Makes the epochs work on one table that changes. */
+  readonly history?: History;
   /** Forces this bank to lead the first view. */
   readonly firstLeader?: number;
   /** A reconfiguration that follows the epochs. */
   readonly reconfiguration?: ReconfigurationPlan;
+}
+
+/** How the table changes from epoch to epoch. */
+export interface History {
+  /** The share of the records that change. */
+  readonly changed: number;
+  /** The share of the keys that all banks drop for one epoch. */
+  readonly removed: number;
+  /** The share of the keys for which some banks are one epoch behind. */
+  readonly lagging: number;
+  /** An epoch in which most keys are dropped, so that the next one starts from the empty base. */
+  readonly purgedIn?: number;
+  /** The epoch from which the hosts know overrides for most keys. */
+  readonly overriddenFrom?: number;
 }
 
 /** A change of the consortium between two epochs. */

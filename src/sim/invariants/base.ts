@@ -1,0 +1,232 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { Base, BaseRow } from '../../data/base/base.js';
+import { AT, digestAt, entryOfLeaf } from '../../data/base/leaf.js';
+import { opensRow } from '../../data/base/opening.js';
+import { withoutOprfElements } from '../../data/oprf/wire-record.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Seal } from '../../protocol/seal/seal.js';
+import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
+import { type Alarm, type CheckerFacts, GuaranteeChecker, nameKey } from './facts.js';
+import type { GroundTruth, TrueKey } from './ground-truth.js';
+
+/** The rows of a base, by key digest (hex). */
+type BaseRows = ReadonlyMap<string, BaseRow>;
+
+/** The checker's own copy of a base. It is made once, and checked against the previous one. */
+interface KnownBase {
+  readonly root: Uint8Array;
+  readonly leaves: number;
+  readonly rows: BaseRows;
+}
+
+/** The subtrees that an honest bank may serve to one peer in an epoch, in whole tables. */
+const MAX_TABLES_SERVED = 24;
+
+/**
+ * Checks the bases of all epochs under one manifest:
+ *
+ * - Each epoch starts from the base that the previous seal prescribes, and honest banks claim exactly the keys on
+ *   which their datasets differ from it.
+ * - An honest executor holds a base before it signs it, so f + 1 honest banks hold every sealed base.
+ * - A base follows from the previous one: rows keep their numbers, and undecided ones are suspended with their old record.
+ * - A suspended row cannot be opened for a receipt, and no gap covers a key of the base.
+ * - Only sealed bases are served, at a limited rate, and the base's version of a key is never sent as a record.
+ *
+ * The unsuspended rows are part of the result, which `checkRows` compares with the banks' whole datasets.
+ */
+export class BaseChecker extends GuaranteeChecker {
+  #epoch = 0;
+  #base: KnownBase;
+  /** The records (hex) of the epoch's base, once a `records` message has needed them. */
+  #records: ReadonlySet<string> | null = null;
+  /** The roots (hex) of the bases that were sealed, or that honest banks have computed. */
+  readonly #resultRoots = new Set<string>();
+  /** The banks that have lost their disk. They count towards f. */
+  readonly #erased = new Set<number>();
+  /** The number of subtrees served in this epoch, by sender and receiver. */
+  readonly #served = new Map<string, number>();
+  /** The most leaves that a sealed base has had. */
+  #mostLeaves = 1;
+
+  constructor(
+    facts: CheckerFacts,
+    private readonly bases: NonNullable<CheckerFacts['bases']>,
+    alarm: Alarm,
+  ) {
+    super(facts, alarm);
+    this.#base = copyOf(bases.empty);
+    this.#resultRoots.add(toHex(bases.empty.summary.root));
+  }
+
+  /** The rows of the current epoch's base. */
+  get rows(): BaseRows {
+    return this.#base.rows;
+  }
+
+  beginEpoch(epoch: number): void {
+    this.#epoch = epoch;
+    this.#served.clear();
+  }
+
+  onStorageLoss(bank: number): void {
+    this.#erased.add(bank);
+  }
+
+  /**
+   * Checks a message that an honest bank sends.
+   * @param datasetOf returns the sender's dataset in a run of the current epoch
+   */
+  onMessage(from: number, to: number, message: Message, datasetOf: (run: number) => Dataset): void {
+    const name = `honest ${this.nameOf(from)}`;
+    if (message.type === 'base-part' && message.children.length > 0) {
+      if (!this.#resultRoots.has(toHex(message.root)))
+        this.alarm('confidentiality', `${name} serves a base that is no result`);
+      this.#onServed(from, to, message.children.length);
+    }
+    if (!isEpochMessage(message) || epochOf(message) !== this.#epoch) return;
+    if (message.type === 'result' && !this.#holds(from, message.base.root))
+      this.alarm('availability', `${name} signs a result whose base it lacks`);
+    if (message.type === 'commitment') {
+      const { base, records, run = 0 } = message.commitment;
+      const differences = countDifferences(this.#base.rows, datasetOf(run));
+      if (!equalBytes(base, this.#base.root)) this.alarm('base', `${name} commits to the wrong base`);
+      else if (records !== differences)
+        this.alarm('base', `${name} makes ${records} claims, but differs on ${differences} keys`);
+    }
+    if (message.type === 'draft') {
+      const stray = message.draft.commitments.find(
+        (commitment) => 'base' in commitment && !equalBytes(commitment.base, this.#base.root),
+      );
+      if (stray) this.alarm('base', `${name} proposes an input that has another base`);
+    }
+    if (message.type === 'records' && message.records.some(({ record }) => this.#isInBase(record)))
+      this.alarm('base', `${name} sends a record that the base has`);
+  }
+
+  /** Records the root of a base that an honest bank has computed or accepted as a result. */
+  onResult(root: Uint8Array): void {
+    this.#resultRoots.add(toHex(root));
+  }
+
+  /** Checks the first seal that an honest bank accepts in an epoch. */
+  onSeal({ base }: Seal): void {
+    const { honest, faults } = this.facts;
+    this.#mostLeaves = Math.max(this.#mostLeaves, base.leaves);
+    const holders = honest.filter((bank) => this.#holds(bank, base.root)).length;
+    if (holders <= faults) this.alarm('availability', `only ${holders} honest banks hold the sealed base`);
+  }
+
+  /**
+   * Checks the base that an epoch has sealed, and moves on to the base of the next epoch.
+   * @param truth null if it is not known which keys the epoch had to decide
+   */
+  endEpoch(seal: Seal, truth: GroundTruth | null): void {
+    const { honest, schema } = this.facts;
+    const stored = honest.map((bank) => this.bases.storeOf(bank).get(seal.base.root)).find(Boolean);
+    if (!stored) {
+      this.alarm('availability', 'no honest bank holds the sealed base');
+      return;
+    }
+    const next = copyOf(stored);
+    if (seal.base.rows !== next.rows.size || seal.base.leaves !== next.leaves)
+      this.alarm('base', 'the seal misstates the size of its base');
+    this.#checkNumbers(next);
+    this.#checkLeaves(stored, next);
+    if (truth) this.#checkSuspensions(next, truth);
+    const tombstones = next.leaves - 1 - next.rows.size;
+    this.#base = schema.absence === 'abstain' || tombstones > next.rows.size ? copyOf(this.bases.empty) : next;
+    this.#records = null;
+  }
+
+  /** Checks that rows keep their numbers, and that new keys get the next numbers in key order. */
+  #checkNumbers(next: KnownBase): void {
+    let leaves = this.#base.leaves;
+    for (const key of [...next.rows.keys()].sort()) {
+      const expected = this.#base.rows.get(key)?.number ?? leaves++;
+      if (next.rows.get(key)!.number !== expected) this.alarm('base', `${nameKey(key)} has the wrong number`);
+    }
+    if (leaves !== next.leaves) this.alarm('base', `the base has ${next.leaves} leaves, and not ${leaves}`);
+  }
+
+  /** Checks what a bank that knows all salts could prove with the leaves. */
+  #checkLeaves(stored: Base, { rows, leaves }: KnownBase): void {
+    const encoded = stored.encodedLeaves(0, leaves);
+    const nextOf = (number: number): string => toHex(digestAt(encoded[number]!, AT.next));
+    let previous = 0;
+    for (const key of [...rows.keys()].sort()) {
+      const { number, isSuspended, keyDigest, bytes } = rows.get(key)!;
+      if (nextOf(previous) !== key) this.alarm('receipts', `the gap before ${nameKey(key)} does not end there`);
+      previous = number;
+      if (!isSuspended) continue;
+      const leaf = encoded[number]!;
+      const entry = entryOfLeaf(stored.format, number, leaf);
+      if (opensRow({ entry, salt: digestAt(leaf, AT.rowSalt), keyDigest, bytes }))
+        this.alarm('receipts', `the stale record of ${nameKey(key)} can be proven`);
+    }
+    const numbers = new Set([0, ...[...rows.values()].map(({ number }) => number)]);
+    for (const [number, leaf] of encoded.entries())
+      if (!numbers.has(number) && nextOf(number) > toHex(digestAt(leaf, AT.key)))
+        this.alarm('receipts', `tombstone ${number} still proves that keys are absent`);
+  }
+
+  /** Checks the rows that are suspended or removed, and that no override has entered the base. */
+  #checkSuspensions(next: KnownBase, { keys }: GroundTruth): void {
+    for (const [key, row] of next.rows) {
+      const old = this.#base.rows.get(key);
+      const truth = keys.get(key);
+      if (row.isSuspended && !(old && equalBytes(old.bytes, row.bytes)))
+        this.alarm('base', `${nameKey(key)} is suspended without its old record`);
+      if (truth && isAbsent(truth)) this.alarm('base', `${nameKey(key)} is absent, but keeps its row`);
+      if (!row.isSuspended && truth?.override && (truth.closed || !truth.exists))
+        this.alarm('base', `the override of ${nameKey(key)} has entered the base`);
+    }
+    for (const key of this.#base.rows.keys()) {
+      const truth = keys.get(key);
+      if (truth && !isAbsent(truth) && !next.rows.has(key))
+        this.alarm('base', `${nameKey(key)} is removed although it was not decided to be absent`);
+    }
+  }
+
+  #onServed(from: number, to: number, subtrees: number): void {
+    // A restarted bank has forgotten what it served.
+    if (!this.facts.timely) return;
+    const pair = `${this.nameOf(from)} serves ${this.nameOf(to)}`;
+    const before = this.#served.get(pair) ?? 0;
+    // A table has one subtree for every 15 leaves, and small ones are rounded up.
+    const limit = MAX_TABLES_SERVED * Math.ceil(this.#mostLeaves / 15 + 8);
+    this.#served.set(pair, before + subtrees);
+    if (before <= limit && before + subtrees > limit)
+      this.alarm('bytes', `${pair} more than ${limit} subtrees of bases`);
+  }
+
+  #holds(bank: number, root: Uint8Array): boolean {
+    return this.#erased.has(bank) || this.bases.storeOf(bank).get(root) !== null;
+  }
+
+  #isInBase(wireRecord: Uint8Array): boolean {
+    this.#records ??= new Set([...this.#base.rows.values()].map(({ bytes }) => toHex(bytes)));
+    return this.#records.has(toHex(withoutOprfElements(this.bases.empty.format, wireRecord)));
+  }
+}
+
+/** Returns whether the inputs, or an override in their place, decide that a key does not exist. */
+const isAbsent = ({ exists, override }: TrueKey): boolean =>
+  exists === false || (exists === null && override?.exists === false);
+
+function copyOf(base: Base): KnownBase {
+  const rows = new Map<string, BaseRow>();
+  for (const row of base.rows()) rows.set(toHex(row.keyDigest), row);
+  return { root: base.summary.root, leaves: base.summary.leaves, rows };
+}
+
+/** Counts the keys that only one of the two has, or that they have with different records. */
+function countDifferences(rows: BaseRows, dataset: Dataset): number {
+  if (rows.size === 0) return dataset.size;
+  let count = rows.size;
+  for (const { keyDigest, bytes } of dataset.entries) {
+    const row = rows.get(toHex(keyDigest));
+    if (!row) count++;
+    else if (equalBytes(row.bytes, bytes)) count--;
+  }
+  return count;
+}

@@ -1,0 +1,119 @@
+/**
+ * Gives a scenario a history: several epochs on one table, whose keys change, leave, return, and are overridden.
+ * Without one, the epochs of the shared profile have unrelated tables and make little use of their bases.
+ */
+
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { keyElementOf } from '../../../src/data/oprf/wire-record.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { formatValue } from '../../../src/data/schema/value.js';
+import { nextOverrideSet, type OverrideSet, signOverrideSet } from '../../../src/protocol/config/override-set.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
+import type { History, Scenario } from './scenario.js';
+
+/** The strategies that lie to a bank that fetches a base, or ask for too much, but take part in epochs honestly. */
+const TRANSFER_STRATEGIES = ['false-base', 'slow-base', 'base-beggar'];
+/** The strategies that are drawn only for scenarios with a history. */
+export const BASE_STRATEGIES: readonly string[] = [
+  ...TRANSFER_STRATEGIES,
+  'restated-base',
+  'misplaced-claims',
+  'false-new-keys',
+  'dead-row',
+  'mass-removal',
+  'other-base',
+  'withheld-result',
+];
+
+/** The share of the keys that a purge removes, which leaves more tombstones than rows. */
+const PURGED_SHARE = 0.75;
+/** About the number of steps that a bank takes in an epoch, for each bank of the consortium. */
+const STEPS_PER_BANK = 8;
+
+/** Adds a history and attacks on the base, and spreads the crashes over all epochs. */
+export function withHistory(scenario: Scenario, delta: number, random: Random): Scenario {
+  const epochs = Math.max(scenario.epochs, 3 + random.int(scenario.oprf ? 2 : 3));
+  const history: History = {
+    changed: random.pick([0, 0.1, 0.3]),
+    removed: random.pick([0, 0.1, 0.1, 0.25]),
+    lagging: random.pick([0, 0.3, 0.6]),
+    ...(random.chance(0.25) && { purgedIn: 1 + random.int(epochs - 2) }),
+    ...(random.chance(0.35) && !scenario.reconfiguration && { overriddenFrom: random.int(epochs - 1) }),
+  };
+  const byzantine = scenario.byzantine.map((member) => {
+    // While an honest bank is down, an extra Byzantine bank must not withhold anything from the epochs.
+    const added = random.pick(scenario.outages?.length ? TRANSFER_STRATEGIES.slice(0, 2) : BASE_STRATEGIES);
+    const isKept = scenario.outages?.length || random.chance(0.4);
+    return { ...member, strategies: [added, ...(isKept ? member.strategies : [])] };
+  });
+  const crashes = scenario.crashes.map((crash) => ({
+    ...crash,
+    step: crash.step + STEPS_PER_BANK * scenario.banks * random.int(epochs - 1),
+  }));
+  return {
+    ...scenario,
+    epochs,
+    records: Math.max(scenario.records, 8),
+    history,
+    byzantine,
+    crashes,
+    ...(crashes.length > 0 && { healsAtMs: Math.max(scenario.healsAtMs, 100 * delta * epochs) }),
+  };
+}
+
+/**
+ * Returns the datasets of the last of these epochs under a history. All banks drop some keys, which return in the
+ * next epoch. For other keys, some banks still have what they had in the previous epoch.
+ */
+export function applyHistory(
+  { removed, lagging, purgedIn }: History,
+  epochs: readonly GeneratedDatasets[],
+  seed: number,
+): GeneratedDatasets {
+  let previous: readonly Dataset[] | null = null;
+  for (const [epoch, { truth, datasets }] of epochs.entries()) {
+    const random = new Random(seed).fork(`history/${epoch}`);
+    const keys = truth.entries.map(({ keyDigest }) => keyDigest);
+    const dropped = keys.filter(() => random.chance(epoch === purgedIn ? PURGED_SHARE : removed));
+    const late = keys.filter(() => random.chance(lagging));
+    const before: readonly Dataset[] | null = previous;
+    previous = datasets.map((dataset, bank): Dataset => {
+      const current = dataset.update({ removed: dropped.filter((key) => dataset.get(key)) });
+      const old = before?.[bank];
+      if (!old) return current;
+      const kept = late.filter(() => random.chance(0.4));
+      return current.update({
+        records: kept.flatMap((key) => (old.get(key) ? [old.get(key)!.values] : [])),
+        removed: kept.filter((key) => !old.get(key) && current.get(key)),
+      });
+    });
+  }
+  return { ...epochs.at(-1)!, datasets: [...previous!] };
+}
+
+/** Returns an override set, signed by f + 1 banks, for most keys of these datasets. It declares some of them absent. */
+export function drawOverrideSet(
+  { manifest, secrets }: Consortium,
+  datasets: readonly Dataset[],
+  suite: Suite,
+  random: Random,
+): OverrideSet {
+  const { fields, keyIndexes } = manifest.schema;
+  const entries = new Map(datasets.flatMap((each) => each.entries.map((e) => [toHex(e.keyDigest), e] as const)));
+  const add = [...entries.values()]
+    .filter(() => random.chance(0.7))
+    .map((entry) => {
+      const exists = random.chance(0.7);
+      const cells = fields.map((field, f) =>
+        keyIndexes.includes(f) || (exists && random.chance(0.95)) ? formatValue(field, entry.values[f]!) : null,
+      );
+      return { exists, cells, reason: 'other', ...keyElementOf(entry) };
+    });
+  let overrideSet = nextOverrideSet(manifest, null, { add, until: 9, salt: random.bytes(32) });
+  for (const [bank, { identity }] of secrets.slice(0, manifest.faults + 1).entries())
+    overrideSet = signOverrideSet(manifest, null, overrideSet, bank, (digest) => suite.identity.sign(identity, digest));
+  return overrideSet;
+}
