@@ -59,9 +59,11 @@ export type SimulatedCampaign =
 export interface ScriptedCampaign {
   readonly campaign:
     | 'barrier'
+    | 'base'
     | 'decision-host'
     | 'dkg'
     | 'engines'
+    | 'feeds'
     | 'log'
     | 'oprf-epoch'
     | 'oprf-node'

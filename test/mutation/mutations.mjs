@@ -2,6 +2,7 @@
 
 import { admission } from './mutations/admission.mjs';
 import { barrier } from './mutations/barrier.mjs';
+import { base } from './mutations/base.mjs';
 import { bounds } from './mutations/bounds.mjs';
 import { certificates } from './mutations/certificates.mjs';
 import { consensus } from './mutations/consensus.mjs';
@@ -51,6 +52,7 @@ export const mutations = [
   ...oprfEpoch,
   ...evidence,
   ...sync,
+  ...base,
   ...schedule,
   ...bounds,
   ...views,

@@ -14,6 +14,7 @@ import { mutations } from './mutations.mjs';
  */
 const SCRIPTED = {
   barrier: ['attacks/barrier.ts', 'barrierAttacks'],
+  base: ['attacks/base.ts', 'baseAttacks'],
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
@@ -27,6 +28,7 @@ const SCRIPTED = {
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
   'decision-host': '../node/replication/decision-attacks.ts',
+  feeds: 'attacks/feeds.ts',
   'oprf-node': '../node/oprf/attacks.ts',
   signer: '../node/signer/attacks.ts',
 };

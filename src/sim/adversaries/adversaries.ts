@@ -20,7 +20,18 @@ import {
   paddedInclusionRequest,
   straggler,
 } from './strategies/amplification.js';
-import { baseBeggar, deadRow, falseBase, falseNewKeys, massRemoval, misplacedClaims, otherBase, restatedBase, slowBase, withheldResult } from './strategies/base.js';
+import {
+  baseBeggar,
+  deadRow,
+  falseBase,
+  falseNewKeys,
+  massRemoval,
+  misplacedClaims,
+  otherBase,
+  restatedBase,
+  slowBase,
+  withheldResult,
+} from './strategies/base.js';
 import { privateVote, slowLeader, staleCertificate } from './strategies/consensus.js';
 import {
   claimant,

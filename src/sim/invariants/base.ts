@@ -3,6 +3,7 @@ import type { Base, BaseRow } from '../../data/base/base.js';
 import { AT, digestAt, entryOfLeaf } from '../../data/base/leaf.js';
 import { opensRow } from '../../data/base/opening.js';
 import { withoutOprfElements } from '../../data/oprf/wire-record.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
@@ -103,7 +104,18 @@ export class BaseChecker extends GuaranteeChecker {
       this.alarm('base', `${name} sends a record that the base has`);
   }
 
-  /** Records the root of a base that an honest bank has computed or accepted as a result. */
+  /** Checks that each opened version of a base's row has that row's key, and that only one has its record. */
+  onRequest(bank: number, { versions, baseRows }: ReconcileRequest): void {
+    for (const [row, { keyDigest, bytes }] of baseRows)
+      for (const [v, entry] of versions.get(row)?.entries() ?? []) {
+        if (!entry) continue;
+        const isBaseVersion = v + 1 === row.baseVersion;
+        if (!equalBytes(entry.keyDigest, keyDigest) || equalBytes(entry.bytes, bytes) !== isBaseVersion)
+          this.alarm('base', `${this.nameOf(bank)} was given a version that does not fit the base`);
+      }
+  }
+
+  /** Records the root of a base that an honest bank has computed. */
   onResult(root: Uint8Array): void {
     this.#resultRoots.add(toHex(root));
   }
@@ -132,9 +144,15 @@ export class BaseChecker extends GuaranteeChecker {
       this.alarm('base', 'the seal misstates the size of its base');
     this.#checkNumbers(next);
     this.#checkLeaves(stored, next);
-    if (truth) this.#checkSuspensions(next, truth);
+    if (truth) {
+      this.#checkSuspensions(next, truth);
+      const unanimous = [...truth.keys.values()].filter((key) => key.class === 'unanimous').length;
+      if (seal.totals.unanimous !== unanimous)
+        this.alarm('result', `the seal counts ${seal.totals.unanimous} unanimous keys, and not ${unanimous}`);
+    }
     const tombstones = next.leaves - 1 - next.rows.size;
-    this.#base = schema.absence === 'abstain' || tombstones > next.rows.size ? copyOf(this.bases.empty) : next;
+    this.#base =
+      schema.absence === 'abstain' || tombstones > next.rows.size ? copyOf(this.bases.empty) : next;
     this.#records = null;
   }
 
@@ -155,7 +173,8 @@ export class BaseChecker extends GuaranteeChecker {
     let previous = 0;
     for (const key of [...rows.keys()].sort()) {
       const { number, isSuspended, keyDigest, bytes } = rows.get(key)!;
-      if (nextOf(previous) !== key) this.alarm('receipts', `the gap before ${nameKey(key)} does not end there`);
+      if (nextOf(previous) !== key)
+        this.alarm('receipts', `the gap before ${nameKey(key)} does not end there`);
       previous = number;
       if (!isSuspended) continue;
       const leaf = encoded[number]!;

@@ -36,7 +36,9 @@ export interface TrueKey extends ExpectedClassification {
   /** Whether the holder threshold or the disclosure rate limit keeps the key's records from being opened. */
   readonly closed: boolean;
   /** The agreed override of the key, if the key is disputed and not known to be absent. */
-  readonly override?: { readonly exists: boolean; readonly values: readonly (Value | undefined)[] } | undefined;
+  readonly override?:
+    | { readonly exists: boolean; readonly values: readonly (Value | undefined)[] }
+    | undefined;
 }
 
 /** The facts that the checker has collected by the end of an epoch. */
@@ -197,9 +199,7 @@ function disclosingIn(
   const disclosing = new Map<string, readonly number[]>();
   const closed = new Set<string>();
   const allowance = inputs.map((bank) => facts.rateLimit - (penalties[bank] ?? 0));
-  const ordered = rows
-    .map((row) => ({ row, id: toHex(row.id) }))
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const ordered = rows.map((row) => ({ row, id: toHex(row.id) })).sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { row, id } of ordered) {
     const held = row.column.map((version) => (version === 0 ? null : `${version}`));
     const standing = classifyKey(held, facts);

@@ -9,8 +9,8 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
-import type { Override } from '../../data/outcome/override.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Override } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
@@ -124,7 +124,8 @@ export class InvariantChecker {
     this.#evidence = new EvidenceChecker(facts, this.#alarm);
     this.#responses = new ResponseRateChecker(facts, this.#alarm);
     this.#privacy = facts.privacy && new PrivacyChecker(facts, facts.privacy, this.#alarm);
-    if (facts.bases && !facts.skipsRecomputation) this.#bases = new BaseChecker(facts, facts.bases, this.#alarm);
+    if (facts.bases && !facts.skipsRecomputation)
+      this.#bases = new BaseChecker(facts, facts.bases, this.#alarm);
   }
 
   /**
@@ -220,6 +221,7 @@ export class InvariantChecker {
     }
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
+    if (output.type === 'reconcile') this.#bases?.onRequest(bank, output.request);
     if (output.type === 'sealed') this.#freshness.onSealed(output);
     if (output.type === 'sealed') this.#onSealed(bank, output);
     if (output.type === 'sealed')
@@ -424,10 +426,6 @@ export class InvariantChecker {
       if (keyClass === 'settled' && 2 * support <= voices.length)
         this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
-    const stated = this.#seals.get(this.#epoch)?.totals?.unanimous;
-    const unanimous = [...truth.keys.values()].filter((key) => key.class === 'unanimous').length;
-    if (this.#bases && requests.size > 0 && this.facts.decides !== 'host' && stated !== unanimous)
-      this.#alarm('result', `the seal counts ${stated} unanimous keys, but there are ${unanimous}`);
     const distinct = new DistinctRows();
     for (const [bank, { outcome }] of this.#sealed) {
       const request = requests.get(bank);

@@ -75,7 +75,9 @@ function unsupportedFields(
     const isKey = schema.keyIndexes.includes(f);
     const right = isKey
       ? claims.some(({ value: own }) => own === value)
-      : value === undefined || value === truth.override?.values[f] || isSupported(field, value, claims, faults, ids);
+      : value === undefined ||
+        value === truth.override?.values[f] ||
+        isSupported(field, value, claims, faults, ids);
     return right ? [] : [`decided field ${field.name} of ${nameKey(key)} with a value that no rule allows`];
   });
 }

@@ -39,7 +39,8 @@ export class BaseCoverage {
       this.seen.add('a fetched base');
       this.#fetched.add(`${bank}/${toHex(output.base.root)}`);
     }
-    if (output.type === 'refused' && output.code === 'base-part-invalid') this.seen.add('a refused part of a base');
+    if (output.type === 'refused' && output.code === 'base-part-invalid')
+      this.seen.add('a refused part of a base');
     if (output.type === 'reconcile') this.#bases.set(output.epoch, output.request.common.base);
     if (output.type === 'sealed') this.#onSealed(bank, output);
   }

@@ -167,7 +167,10 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
       const strategies = random
         .shuffle(
           Object.keys(adversaries).filter(
-            (name) => !PROVING.includes(name) && ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) && name !== 'stale-run',
+            (name) =>
+              !PROVING.includes(name) &&
+              ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) &&
+              name !== 'stale-run',
           ),
         )
         .slice(0, several);

@@ -7,7 +7,11 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { keyElementOf } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { formatValue } from '../../../src/data/schema/value.js';
-import { nextOverrideSet, type OverrideSet, signOverrideSet } from '../../../src/protocol/config/override-set.js';
+import {
+  nextOverrideSet,
+  type OverrideSet,
+  signOverrideSet,
+} from '../../../src/protocol/config/override-set.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
@@ -102,18 +106,24 @@ export function drawOverrideSet(
   random: Random,
 ): OverrideSet {
   const { fields, keyIndexes } = manifest.schema;
-  const entries = new Map(datasets.flatMap((each) => each.entries.map((e) => [toHex(e.keyDigest), e] as const)));
+  const entries = new Map(
+    datasets.flatMap((each) => each.entries.map((e) => [toHex(e.keyDigest), e] as const)),
+  );
   const add = [...entries.values()]
     .filter(() => random.chance(0.7))
     .map((entry) => {
       const exists = random.chance(0.7);
       const cells = fields.map((field, f) =>
-        keyIndexes.includes(f) || (exists && random.chance(0.95)) ? formatValue(field, entry.values[f]!) : null,
+        keyIndexes.includes(f) || (exists && random.chance(0.95))
+          ? formatValue(field, entry.values[f]!)
+          : null,
       );
       return { exists, cells, reason: 'other', ...keyElementOf(entry) };
     });
   let overrideSet = nextOverrideSet(manifest, null, { add, until: 9, salt: random.bytes(32) });
   for (const [bank, { identity }] of secrets.slice(0, manifest.faults + 1).entries())
-    overrideSet = signOverrideSet(manifest, null, overrideSet, bank, (digest) => suite.identity.sign(identity, digest));
+    overrideSet = signOverrideSet(manifest, null, overrideSet, bank, (digest) =>
+      suite.identity.sign(identity, digest),
+    );
   return overrideSet;
 }

@@ -185,7 +185,12 @@ export class EpochCampaign {
       undecidedViews: scenario.runs && scenario.undecidedViews,
       overrideSets: (epoch, members, honest) => {
         if (epoch < (scenario.history?.overriddenFrom ?? Infinity)) return [];
-        overrideSet ??= drawOverrideSet(members, honest, this.#suite, new Random(scenario.seed).fork('overrides'));
+        overrideSet ??= drawOverrideSet(
+          members,
+          honest,
+          this.#suite,
+          new Random(scenario.seed).fork('overrides'),
+        );
         return [overrideSet];
       },
       onOutput: (bank, output) => {

@@ -153,7 +153,10 @@ export const baseBeggar = defineAdversary({
     begged.add(epoch);
     // Each request names the same subtree ten times.
     const subtrees = Array<number>(10).fill(0);
-    const requests = toOthers({ type: 'base-request', root: base.root, height: STEP_HEIGHT, subtrees }, context);
+    const requests = toOthers(
+      { type: 'base-request', root: base.root, height: STEP_HEIGHT, subtrees },
+      context,
+    );
     return [...outgoing, ...Array.from({ length: BEGGED_PARTS / subtrees.length }, () => requests).flat()];
   },
 });

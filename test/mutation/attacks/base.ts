@@ -1,0 +1,141 @@
+// Attacks on the rules of incremental epochs that no simulated bank can reach: those of a host, and of a bank that
+// presents a receipt or studies one.
+
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { MerkleTree } from '../../../src/crypto/merkle/merkle.js';
+import type { Base } from '../../../src/data/base/base.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { type Claims, claimsOf, rebase } from '../../../src/data/base/claims.js';
+import { fitsBase } from '../../../src/data/base/numbered-claims.js';
+import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { ResultTree, resultRoot } from '../../../src/data/outcome/result-tree.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
+import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
+import { encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
+import type { Seal } from '../../../src/protocol/seal/seal.js';
+import { type KeyState, outcomesOf, requestFor, schema } from '../../data/outcome/history-fixture.js';
+import * as tables from '../../node/feeds/tables.js';
+import { consortium } from '../../protocol/fixtures/network.js';
+import type { Attacks } from './attack.js';
+
+const AGREED: KeyState = { held: [0, 0, 0, 0] };
+const LACKING: KeyState = { held: [null, null, null, null] };
+const UNDECIDED: KeyState = { held: [0, 0, null, null], treatment: 'closed' };
+
+/** Returns the base that these tables leave, if they are sealed one after the other with the same salt. */
+const baseAfter = (...sealed: tables.Table[]): Base =>
+  sealed.reduce<Base>(
+    (base, table) => tables.sealed(base, tables.datasetOf(table)),
+    memoryBases({ schema: tables.schema, oprf: null }).empty,
+  );
+
+const violationIf = (isBroken: boolean, violation: string): string[] => (isBroken ? [violation] : []);
+
+export async function baseAttacks(): Promise<Attacks> {
+  const { manifest, suite, secrets } = await consortium(4, 1, { schema });
+
+  /** Returns a receipt that calls key 0 undecided, from an id that a Byzantine bank put into the conflict table. */
+  function forgedUndecided(outcome: Outcome, id: Uint8Array): object {
+    const banks = [0, 1, 2, 3];
+    const seal = {
+      root: outcome.root,
+      header: { epoch: 1, schedule: banks, inputs: banks },
+    } as unknown as Seal;
+    const signatures = [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+    const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
+    const { gap: _, leaves, ...genuine } = issuer.receipt(['1'], { absence: true });
+    const tree = new ResultTree(outcome);
+    const index = 1 + outcome.list.undecidedIds.findIndex(({ name }) => equalBytes(name, id));
+    const proof = [...new MerkleTree(tree.listHashes).proof(index), ...tree.pathAboveList];
+    const receipts = signatures.map((each) =>
+      toHex(
+        encodeCose({ manifest, epoch: 1, root: outcome.root }, { ...each, size: tree.size, index, proof }),
+      ),
+    );
+    const leaf = { entry: toHex(tree.entry(index)), receipts };
+    return { ...genuine, key: ['0'], salt: toHex(tree.salt(index)), leaves: [leaves[0]!, leaf] };
+  }
+
+  const blindingOf = (claims: Claims): bigint =>
+    new OwnData(claims, secrets[0]!.vault, ownDataScope(manifest, 0, 1)).statistics('open').blinding;
+
+  return {
+    'the other banks change, add and remove rows'() {
+      const own = { 1: 'a', 2: 'a', 3: 'a' };
+      const base = baseAfter(own);
+      const next = tables.sealed(base, tables.datasetOf({ 1: 'a', 2: 'theirs', 4: 'theirs' }));
+      const held = tables.tableOf(rebase(claimsOf(base, tables.datasetOf(own)), next));
+      return violationIf(
+        JSON.stringify(held) !== JSON.stringify(own),
+        'the bank votes for records that it lacks',
+      );
+    },
+
+    'a host passes claims against an earlier base'() {
+      const [earlier] = outcomesOf([[AGREED]]);
+      const { records } = requestFor([LACKING]).common;
+      const claims = { base: earlier!.base, records, removed: new Uint32Array(0) };
+      const bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite });
+      const refusal = refusalOf(() => bank.step({ type: 'start', claims }));
+      return violationIf(
+        refusal?.code !== 'CLAIMS_OTHER_BASE',
+        'the bank starts with claims against another base',
+      );
+    },
+
+    'a bank commits to two tables that differ only in their bases or removals'() {
+      const none = tables.datasetOf({});
+      const [one, other] = [baseAfter({ 1: 'a' }), baseAfter({ 1: 'b' })];
+      const blindings = [
+        blindingOf({ base: one, records: none, removed: new Uint32Array(0) }),
+        blindingOf({ base: other, records: none, removed: new Uint32Array(0) }),
+        blindingOf({ base: one, records: none, removed: Uint32Array.of(1) }),
+      ];
+      return violationIf(new Set(blindings).size < 3, 'two tables have the same blinding');
+    },
+
+    'a bank predicts the order in which rows are charged'() {
+      const ids = [1, 2].map((byte) => new SketchKey(new Uint8Array(32).fill(byte)).baseRowId(1));
+      return violationIf(equalBytes(ids[0]!, ids[1]!), 'a row has the same id in two views');
+    },
+
+    'a bank opens a key of the base as a new one'() {
+      const [entry] = tables.datasetOf({ 1: 'b' }).entries;
+      return violationIf(fitsBase(baseAfter({ 1: 'a' }), undefined, entry!), 'a key gets a second row');
+    },
+
+    "an outsider knows an epoch's salt and guesses the rest"() {
+      const saltOf = (base: Base) => toHex(base.openRow(1)!.salt);
+      const salts = [
+        saltOf(baseAfter({ 1: 'a' }, { 1: 'x' })),
+        saltOf(baseAfter({ 1: 'a' }, { 1: 'y' })),
+        saltOf(baseAfter({ 1: 'b' }, { 1: 'x' })),
+      ];
+      return violationIf(new Set(salts).size < 3, 'a salt can be derived without knowing the table');
+    },
+
+    'a bank presents a sealed list with another base'() {
+      const [one, other] = outcomesOf([[AGREED], [{ held: [1, 1, 1, 1] }]]);
+      const root = resultRoot({ base: one!.base, list: other!.list });
+      return violationIf(equalBytes(root, other!.root), 'the result root does not bind the base');
+    },
+
+    'a bank calls a decided row undecided, by an id that it made up'() {
+      const [first] = outcomesOf([[AGREED, LACKING]]);
+      const honest = requestFor([AGREED, UNDECIDED], first!.base);
+      const planted = requestFor([UNDECIDED, LACKING]);
+      const outcome = reconcileOutcome({
+        ...honest,
+        closed: new Map([...honest.closed, ...planted.closed]),
+        table: { ...honest.table, rows: [...honest.table.rows, ...planted.table.rows] },
+      });
+      const forged = forgedUndecided(outcome, planted.table.rows[0]!.id);
+      const refusal = refusalOf(() => checkReceipt(manifest, forged, suite));
+      return violationIf(!refusal, 'a key has two receipts that contradict each other');
+    },
+  };
+}
