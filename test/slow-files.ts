@@ -162,6 +162,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sim/adversaries/slow-leaders.test.ts',
   'test/protocol/local/dry-run.test.ts',
   'test/campaign/epochs/costs.test.ts',
+  'test/campaign/epochs/history.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',
   'test/campaign/epochs/campaign.test.ts',
   'test/campaign/epochs/proving-time.test.ts',

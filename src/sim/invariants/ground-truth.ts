@@ -129,7 +129,17 @@ export class GroundTruth {
       // Spreading `standing` would take longer than all the checks above.
       const { class: keyClass, winner, support, exists } = standing;
       const override = keyClass === 'disputed' && exists !== false ? overrides.get(key) : undefined;
-      keys.set(key, { class: keyClass, winner, support, exists, held: claimed, entries, row, closed, override });
+      keys.set(key, {
+        class: keyClass,
+        winner,
+        support,
+        exists,
+        held: claimed,
+        entries,
+        row,
+        closed,
+        override,
+      });
     }
     this.keys = keys;
     this.contested = [...keys].filter(([, { row }]) => row !== null);

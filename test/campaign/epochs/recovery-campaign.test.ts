@@ -46,7 +46,10 @@ describe('the scenarios of seeds', () => {
       const gone = [...crashes.filter(({ disk }) => disk), ...outages].map(({ bank }) => bank);
       for (const bank of gone) expect(honestOf(banks, byzantine)).toContain(bank);
       // A Byzantine bank that only answers falsely takes part otherwise.
-      const costly = byzantine.filter(({ strategies }) => strategies.join() !== 'false-history');
+      const answering = ['false-history', 'false-base', 'slow-base'];
+      const costly = byzantine.filter(({ strategies }) =>
+        strategies.some((name) => !answering.includes(name)),
+      );
       const missing = outages.length > 0 ? costly.length : byzantine.length;
       expect(missing + gone.length).toBeLessThanOrEqual(faults);
       for (const { from, until } of outages) expect(from < until && until < epochs).toBe(true);
