@@ -10,8 +10,6 @@ declare const WebAssembly: {
   readonly Instance: new (module: object) => { readonly exports: unknown };
 };
 
-/** The value type i32. */
-export const I32 = 0x7f;
 /** The value type i64. It is used for locals only, because JavaScript would pass it as a bigint. */
 export const I64 = 0x7e;
 
@@ -49,17 +47,6 @@ export const plain =
 
 /** Encodes the immediate of a load or store: no alignment, and an offset that is added to the address. */
 export const at = (offset: number): readonly number[] => [0, ...unsigned(offset)];
-
-/** Emits a do-while loop, which repeats `body` as long as `condition` is not 0. */
-export const repeat = (body: Code, condition: Code): Code => [
-  0x03,
-  0x40,
-  ...body,
-  ...condition,
-  0x0d,
-  0x00,
-  0x0b,
-];
 
 /** A function without parameters or result. */
 export interface WasmFunction {

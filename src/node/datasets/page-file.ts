@@ -23,7 +23,7 @@ export class StorageFault extends Error {
 }
 
 /** Runs a file operation, and converts its failure into a {@link StorageFault}. */
-export function onDisk<T>(path: string, action: () => T): T {
+function onDisk<T>(path: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
