@@ -27,8 +27,7 @@ import type { NodeOprf } from '../oprf/types.js';
 import type { StoredBases } from '../storage/base-store.js';
 import { asClaims } from '../storage/claims-segments.js';
 import { DurableEffects } from '../storage/durable-effects.js';
-import { nodeFileSystem } from '../storage/file-system.js';
-import { BankStore, basesPath } from '../storage/store.js';
+import { BankStore, openBankBases } from '../storage/store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import { type Clock, nodeClock, Timers } from './clock.js';
 import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
@@ -116,7 +115,7 @@ export class Node {
     let oprf: OprfHost | null = null;
     let bases: StoredBases | null = null;
     try {
-      bases = (options.fileSystem ?? nodeFileSystem).openBases(basesPath(options.directory), manifest);
+      bases = openBankBases(options);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });

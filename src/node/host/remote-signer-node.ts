@@ -21,7 +21,7 @@ import type { StoredBases } from '../storage/base-store.js';
 import { asClaims, encodeClaims } from '../storage/claims-segments.js';
 import { type FileSystem, nodeFileSystem } from '../storage/file-system.js';
 import { fileOperation } from '../storage/log-error.js';
-import { basesPath } from '../storage/store.js';
+import { openBankBases } from '../storage/store.js';
 import { copyBase } from './base-copy.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
@@ -94,9 +94,9 @@ export class RemoteSignerNode {
    * @throws `LogError`, or whatever the transport throws
    */
   static async open(options: RemoteSignerNodeOptions): Promise<RemoteSignerNode> {
-    const { directory, manifest, fileSystem = nodeFileSystem } = options;
+    const { directory, fileSystem = nodeFileSystem } = options;
     await fileOperation(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
-    const bases = fileSystem.openBases(basesPath(directory), manifest);
+    const bases = openBankBases(options);
     const node = new RemoteSignerNode(options, bases);
     try {
       await node.#connect();

@@ -75,6 +75,7 @@ export interface HttpResponse {
 const HTML = 'text/html; charset=utf-8';
 const MAX_STATEMENT_BYTES = 2 ** 14;
 const MAX_CONNECTIONS = 128;
+const MAX_SORT_MS = 30 * 60_000;
 const COMMON_HEADERS = {
   'cache-control': 'no-store',
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
@@ -184,9 +185,10 @@ export function operatorRoutes(
         error: 'the table has sensitive fields, so it is not served: use concordat export',
       });
     if (wantsTicket) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
-    return name === TABLE_FILE && options.table
-      ? wholeTable(options.table, Number(epoch))
-      : resultFile(results, Number(epoch), name);
+    if (name !== TABLE_FILE || !options.table) return resultFile(results, Number(epoch), name);
+    // No row is sent until all are sorted.
+    socket.setTimeout(MAX_SORT_MS);
+    return wholeTable(options.table, Number(epoch));
   };
 }
 

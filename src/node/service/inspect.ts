@@ -23,8 +23,17 @@ import { expectCanSucceed, expectMatchingManifest, isMatching } from '../matchin
 import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { loadSqlite } from '../sqlite/sqlite-store.js';
+import { expectBaseStore } from '../storage/base-store.js';
 import type { LogState } from '../storage/store.js';
-import { type ConfigProblem, type ConfigSource, hasLog, keystoreFile, readConfig } from './config.js';
+import { basesPath } from '../storage/store.js';
+import {
+  type ConfigProblem,
+  type ConfigSource,
+  hasLog,
+  keystoreFile,
+  readConfig,
+  storeFolder,
+} from './config.js';
 import { hasJoinedEpoch, loadTransport, signerSocket } from './connected-bank.js';
 import { type BadRowHandler, readRecords } from './data-source.js';
 import { Keyring } from './keyring.js';
@@ -362,6 +371,10 @@ async function checkRuntimeInputs(
       'keys.signer',
       `${socket} is not there: does the signer run, and may this user enter ${dirname(socket)}?`,
     );
+  if (directory && isUsable('directory') && consortium.manifest.hasTable) {
+    const bases = basesPath(storeFolder(directory, consortium.chain.epoch));
+    await checked.check('directory', () => expectBaseStore(bases, consortium.manifest));
+  }
   let rows = 0;
   const settings = { data, bank, epochs: checked.valid.epochs };
   const onBadRow: BadRowHandler = ({ file, line, column, reason }) => {

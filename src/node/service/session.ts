@@ -76,6 +76,8 @@ export class Session {
   #stored: RunRecords | null = null;
   /** The base of the current epoch, or null until the bank has it. */
   #base: Base | null = null;
+  /** Whether the bank lacked that base when it was last asked. */
+  #lacksBase = false;
   /** The run that the bank is to begin as soon as it has its base. */
   #toBegin: BeginOutput | null = null;
   /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
@@ -150,7 +152,7 @@ export class Session {
   get notReadyReason(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
-    if (!this.#base && !this.barrier.isCatchingUp)
+    if (this.#lacksBase && !this.barrier.isCatchingUp)
       return 'it is fetching the sealed table from the other banks';
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
@@ -270,7 +272,9 @@ export class Session {
   async #takeBase(connected: ConnectedBank): Promise<void> {
     const { epoch } = this;
     const base = await connected.baseOf(epoch);
-    if (!base || epoch !== this.epoch) return;
+    if (epoch !== this.epoch) return;
+    this.#lacksBase = !base;
+    if (!base) return;
     this.#base = base;
     this.reader.rebase(base);
   }

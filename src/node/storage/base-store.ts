@@ -3,7 +3,7 @@
  * transaction, and lets other processes read while the node writes. The file is not mapped into memory.
  */
 
-import { closeSync, openSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -148,6 +148,15 @@ function prepareFile(database: Database, { schema, oprf }: WireRecordFormat, rea
     });
   }
   return true;
+}
+
+/**
+ * Checks that SQLite is there and that the file, if it exists, holds bases of this format.
+ * @throws as {@link openBaseStore} does
+ */
+export function expectBaseStore(path: string, format: WireRecordFormat): void {
+  if (existsSync(path)) openBaseStore(path, format, { readOnly: true }).close();
+  else loadSqlite();
 }
 
 /** Deletes a file of bases that no process writes, with the files beside it. */

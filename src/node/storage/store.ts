@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
+import { memoryBases } from '../../data/base/base-store.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
@@ -17,6 +18,7 @@ import {
   outlivesItsEpoch,
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
+import type { StoredBases } from './base-store.js';
 import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { HistoryFile } from './history.js';
 import { FileLock } from './lock.js';
@@ -262,6 +264,19 @@ interface OpenLog {
 
 /** Returns the path of the store of bases in a bank's directory. */
 export const basesPath = (directory: string): string => join(directory, 'bases');
+
+/**
+ * Opens the store of bases in a bank's directory. A consortium without a table has only the empty base, and no file.
+ * @throws `LogError`, `SQLITE_PACKAGE_MISSING`
+ */
+export function openBankBases({
+  directory,
+  manifest,
+  fileSystem = nodeFileSystem,
+}: Pick<StoreOptions, 'directory' | 'manifest' | 'fileSystem'>): StoredBases {
+  if (manifest.hasTable) return fileSystem.openBases(basesPath(directory), manifest);
+  return Object.assign(memoryBases(manifest), { close() {} });
+}
 
 const FILES = ['log', 'history'] as const;
 

@@ -141,7 +141,7 @@ describe('an epoch after the first', () => {
   });
 
   it('is joined by a bank that was away, or lost its bases, once it has fetched the sealed table', async () => {
-    await configure('shared', { keepResults: 2 });
+    await configure('shared', { keepResults: 4 });
     await world.open(BANKS, { records });
     await world.seal(0);
     const oldest = readListFile(world.at('a/results/000000'))!.result;
@@ -170,15 +170,18 @@ describe('an epoch after the first', () => {
     table.set(1, 'new');
     await restartOthers(1);
     await world.seal(1, 'abc');
+    // A bank that is only one epoch behind would first wait for that epoch's rows.
+    await world.seal(2, 'abc');
     await restartOthers(120_000);
-    expect(await rejoin(2)).toEqual([0, 2]);
+    expect(await rejoin(3)).toEqual([0, 2]);
 
     await world.bank('d').close({ force: true });
     for (const name of readdirSync(world.at('d/state/from-0')).filter((each) => each.startsWith('bases')))
       rmSync(world.at(`d/state/from-0/${name}`));
-    expect(await rejoin(3)).toEqual([2, 1]);
+    expect(await rejoin(4)).toEqual([3, 1]);
 
-    // Epochs 2 and 3 remain. The changes of epoch 2 start from the base of epoch 1, so only the first base goes.
+    // Epochs 2 to 5 remain. The changes of epoch 2 start from the base of epoch 1, so only the first base goes.
+    await world.seal(5);
     await until(() => !existsSync(world.at('a/results/000001')));
     await until(() => {
       const stored = new StoredResults({ schema, oprf: null }, world.at('a/state'), 0);
@@ -186,6 +189,6 @@ describe('an epoch after the first', () => {
       stored.close();
       return isPruned;
     });
-    expect((await world.result('a', 2)).changes).toHaveLength(1);
+    expect(await world.result('a', 2)).toMatchObject({ changesSince: 1, changes: [] });
   });
 });
