@@ -203,8 +203,8 @@ export const oprfNode = [
     edits: [
       {
         file: 'node/oprf/element-file.ts',
-        find: 'cache.prune(dataset, Math.ceil(this.largest / 2));',
-        replace: '',
+        find: 'await this.#prune(records, Math.ceil(this.largest / 2));',
+        replace: ';',
       },
     ],
     campaign: 'oprf-node',
