@@ -1,6 +1,7 @@
 import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
 import { Node } from '../../../src/node/host/node.js';
@@ -355,6 +356,7 @@ describe('entering an epoch under the private profile', () => {
     const connected = {
       oprf: { evaluate, status },
       status: async () => ({}),
+      baseOf: async () => memoryBases(manifest).empty,
       linked: () => [1, 2, 3],
       announce() {},
       stopForwarding() {},
