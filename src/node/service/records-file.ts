@@ -4,7 +4,7 @@
  * length of four bytes: the epoch and run, the segments of the claims, and an empty one.
  */
 
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
@@ -61,6 +61,11 @@ export class RecordsFile {
 
   /** Whether the file exists, and was written under this manifest. */
   get exists(): boolean {
+    const size = statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
+    return size >= ID_BYTES && this.#hasOwnId();
+  }
+
+  #hasOwnId(): boolean {
     const [id] = this.#pieces();
     return id !== undefined && equalBytes(id, this.manifest.consortiumId);
   }
@@ -70,7 +75,7 @@ export class RecordsFile {
    * @throws `INPUT_UNREADABLE`
    */
   readRun(): EpochRun | null {
-    if (!this.exists) return null;
+    if (!this.#hasOwnId()) return null;
     const [, header] = [...this.#pieces(2)];
     const run = header && unlessRefused(() => decode(runCodec, header));
     return run || throwDamagedState(this.#path);

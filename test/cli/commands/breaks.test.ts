@@ -247,7 +247,8 @@ it.each(['keystores', 'signers'])(
     );
     expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
     expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
-    expect((await run('export --config d/node.json --epoch 1 --out table')).stderr).toBe('');
+    const exported = await concordat(world.path, 'export', '--config', 'd/node.json', '--out', 'table');
+    expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
     expect((await run('verify table/seal.json --result table/reconciled.csv')).stdout).toMatch(
       /Overrides +1 in version 1/,
     );

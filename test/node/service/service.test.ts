@@ -166,7 +166,9 @@ describe('nodes in service', () => {
     rmSync(world.at('a/results'));
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.table('a', 0)).toBe('k,v\n1,confidential\n');
-    const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !/^(run-\d+|bases.*)$/.test(name));
+    const stored = readdirSync(world.at('a/state/from-0')).filter(
+      (name) => !/^(run-\d+|bases.*)$/.test(name),
+    );
     expect(stored.sort()).toEqual(['history', 'lock', 'log']);
   });
 
