@@ -11,6 +11,7 @@ import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { FeedChange } from '../../../src/node/feeds/feed.js';
 import { PostgresFeed } from '../../../src/node/feeds/postgres/postgres-feed.js';
 import { type ExportSettings, locateExport } from '../../../src/node/service/data-source.js';
+import { inspectNode } from '../../../src/node/service/inspect.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { openSource } from '../../../src/sources/open.js';
 import { readSource } from '../../../src/sources/source.js';
@@ -368,6 +369,8 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     await world.configure({ data, epochs: { gatherMs: 3000 } });
     world.alter('d/node.json', { data: { ...data, publication: 'missing' } });
     for (const bank of BANKS) world.write(`${bank}/manifest.json`, manifestDocument(founded(KEYS, accounts)));
+    const { problems } = await inspectNode(world.at('d/node.json'), { thorough: true });
+    expect(problems).toContainEqual(expect.objectContaining({ member: 'data.publication' }));
     await world.open(BANKS, { records: undefined });
     await world.seal(0, 'abc');
     await sql("UPDATE t SET v = 'new' WHERE k = 1; DELETE FROM t WHERE k = 2");
