@@ -196,8 +196,8 @@ function* compare(base: Base, dataset: Dataset): Generator<void, Comparison> {
       isMatched[held.number] = 1;
       matched++;
     }
-    if (!held || !equalBytes(held.bytes, record.subarray(0, store.write(row, record, 0))))
-      differing[count++] = row;
+    const bytes = record.subarray(0, store.write(row, record, 0));
+    if (!held || !equalBytes(held.bytes, bytes)) differing[count++] = row;
     if ((position + 1) % ROWS_PER_STEP === 0) yield;
   }
   return { differing: dataset.subset(differing.slice(0, count)), isMatched, matched };

@@ -112,7 +112,7 @@ export const base = [
     edits: [
       {
         file: 'data/base/claims.ts',
-        find: 'if (!held || !equalBytes(held.bytes, store.bytes(row))) differing[count++] = row;',
+        find: 'if (!held || !equalBytes(held.bytes, bytes)) differing[count++] = row;',
         replace: 'differing[count++] = row;',
       },
     ],
