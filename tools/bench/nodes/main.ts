@@ -112,7 +112,7 @@ async function epochsSection(): Promise<string[]> {
   const shared = { build: now, records, terms: sharedProfile(now) };
   const byExport = await runEpochs('export', 10, { ...shared, input: 'export' });
   const byFeed = await runEpochs('feed', 10, { ...shared, input: 'feed' });
-  const terms = { profile: 'private', records };
+  const terms = { profile: 'private', records, oprfBudget: 100 * CHANGES };
   const hidden = await runEpochs('private', 4, { ...shared, input: 'feed', terms });
   const was = await runEpochs('earlier', 2, {
     build: before,
