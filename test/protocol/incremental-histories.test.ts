@@ -47,7 +47,7 @@ interface Step {
     readonly bank: number;
     readonly after: number;
   } | null;
-  /** Whether the banks bring the override set. */
+  /** Whether the hosts get the override set now. They keep it, as a restart requires. */
   readonly hasOverrides: boolean;
 }
 
@@ -180,11 +180,11 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
     const net = new Hosts(fixture, {});
     const removedKeys = new Set<number>();
     let holdings: Holdings[] = KEYS.map(() => BANKS.map(() => 0));
-    for (const [epoch, { changes, fault, hasOverrides }] of history.entries()) {
+    for (const [epoch, { changes, fault }] of history.entries()) {
       holdings = holdings.map((held, key) => changes[key] ?? held);
       const tables = BANKS.map((bank) => tableOf(holdings, bank));
       const datasets = profile === 'private' ? tables.map((table) => oprf.withOutputs(table)) : tables;
-      const overrideSets = hasOverrides ? [overrideSet] : [];
+      const overrideSets = history.slice(0, epoch + 1).some((step) => step.hasOverrides) ? [overrideSet] : [];
       const before = net.banks[0]!.base!;
 
       if (fault?.type === 'absence') net.crash(fault.bank);
@@ -194,7 +194,7 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
         if (net.banks[fault.bank]!.next.epoch === epoch)
           net.restart(fault.bank, datasets[fault.bank], overrideSets);
       }
-      const { inputs, draft } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
+      const { inputs } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
       if (fault?.type === 'absence') net.restart(fault.bank, null);
       net.run(300_000, () => net.banks.every(({ next, base }) => next.epoch > epoch && base));
       expect(net.banks.map(({ base }) => base?.summary)).toEqual(
@@ -203,7 +203,7 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
 
       const sealed = inputs.map((bank) => net.output(bank, 'sealed').find((each) => each.epoch === epoch)!);
       const fresh = new Net(fixture, { absent: BANKS.filter((bank) => !inputs.includes(bank)) });
-      const full = startEpoch(fresh, 0, datasets, draft!.header.overrides ? [overrideSet] : [])(inputs);
+      const full = startEpoch(fresh, 0, datasets, overrideSets)(inputs);
       expect(sealed.map(learnt), `epoch ${epoch}`).toEqual(full.map(learnt));
       expect(receiptsOf(fixture, sealed[0]!), `epoch ${epoch}`).toEqual(receiptsOf(fixture, full[0]!));
 
