@@ -73,6 +73,11 @@ export interface RowDifference {
 export interface Base {
   readonly format: WireRecordFormat;
   readonly summary: BaseSummary;
+  /**
+   * A value of 32 bytes that identifies the base like its root, but that only its holders know. Digests of an epoch's
+   * few changes include it, so that testing a guess needs the whole table, even if the epoch's salt has leaked.
+   */
+  readonly blinding: Uint8Array;
   /** The `columnStatistics` of all rows, including the suspended ones. */
   readonly statistics: readonly bigint[];
   /** The length in bytes of the longest record, or 0 if there is none. */

@@ -33,12 +33,12 @@ export function numberClaims({ base, records, removed }: Claims): NumberedClaims
 export const claimCount = ({ records, removed }: Claims): number => records.size + removed.length;
 
 /**
- * Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. It is not hiding: it
- * confirms guesses, so it is shown only with a salt.
+ * Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. Whoever has the base
+ * can test guesses against it, so it is shown only with a salt.
  */
 export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
   const numbers = lanesToBytes(removed, 0, removed.byteLength);
-  return hash('claims', base.summary.root, recordsRoot(records.store, records.rows), numbers);
+  return hash('claims', base.blinding, recordsRoot(records.store, records.rows), numbers);
 }
 
 /** Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */

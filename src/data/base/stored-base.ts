@@ -1,4 +1,5 @@
-import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH, layerAbove } from '../../crypto/merkle/layers.js';
 import type { WireRecordFormat } from '../oprf/wire-record.js';
 import type { Base, BaseRow, BaseSummary, ChangeSet, RowDifference } from './base.js';
@@ -23,6 +24,7 @@ import type { Version, Versions } from './versions.js';
 /** A {@link Base} that reads one version of a table's pages. */
 export class StoredBase implements Base {
   readonly summary: BaseSummary;
+  readonly blinding: Uint8Array;
   readonly statistics: readonly bigint[];
   readonly longestRecord: number;
   readonly suspended: readonly number[];
@@ -38,6 +40,7 @@ export class StoredBase implements Base {
     readonly apply: (changes: ChangeSet) => Base,
   ) {
     this.summary = { root: state.root, leaves: state.leaves, rows: state.rows };
+    this.blinding = hash('base-secret', state.secret, state.root, utf8('blinding'));
     this.statistics = state.statistics;
     this.longestRecord = state.lengths.reduce((longest, { length }) => Math.max(longest, length), 0);
     this.suspended = state.suspended;

@@ -184,7 +184,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     undecidedRows: undecidedRows.sort(byName),
     absentByOverride,
     inheritsRows: common.base.summary.rows > 0,
-    secret: hash('result-salt', salt),
+    secret: hash('result-salt', salt, base.blinding, utf8('list')),
     idKey: request.idKey,
     statisticsRoot: hash('result', salt, encode(totalsCodec, totals), encodeStatistics(statistics)),
   };
