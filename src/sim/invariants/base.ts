@@ -48,6 +48,8 @@ export class BaseChecker extends GuaranteeChecker {
   readonly #served = new Map<string, number>();
   /** The most leaves that a sealed base has had. */
   #mostLeaves = 1;
+  /** The check of a base that was made from the empty one. It waits for a next epoch, which a dry run does not have. */
+  #deferred: (() => void) | null = null;
 
   constructor(
     facts: CheckerFacts,
@@ -65,6 +67,8 @@ export class BaseChecker extends GuaranteeChecker {
   }
 
   beginEpoch(epoch: number): void {
+    this.#deferred?.();
+    this.#deferred = null;
     this.#epoch = epoch;
     this.#served.clear();
   }
@@ -133,26 +137,34 @@ export class BaseChecker extends GuaranteeChecker {
    * @param truth null if it is not known which keys the epoch had to decide
    */
   endEpoch(seal: Seal, truth: GroundTruth | null): void {
-    const { honest, schema } = this.facts;
-    const stored = honest.map((bank) => this.bases.storeOf(bank).get(seal.base.root)).find(Boolean);
+    const stored = this.facts.honest
+      .map((bank) => this.bases.storeOf(bank).get(seal.base.root))
+      .find(Boolean);
     if (!stored) {
       this.alarm('availability', 'no honest bank holds the sealed base');
       return;
     }
+    let unanimous = 0;
+    for (const key of truth?.keys.values() ?? []) if (key.class === 'unanimous') unanimous++;
+    if (truth && seal.totals.unanimous !== unanimous)
+      this.alarm('result', `the seal counts ${seal.totals.unanimous} unanimous keys, and not ${unanimous}`);
+    if (this.#base.rows.size > 0) this.#advance(seal, stored, truth);
+    else this.#deferred = () => this.#advance(seal, stored, truth);
+  }
+
+  /** Checks a sealed base against the previous one, and chooses the base of the next epoch. */
+  #advance(seal: Seal, stored: Base, truth: GroundTruth | null): void {
     const next = copyOf(stored);
     if (seal.base.rows !== next.rows.size || seal.base.leaves !== next.leaves)
       this.alarm('base', 'the seal misstates the size of its base');
     this.#checkNumbers(next);
     this.#checkLeaves(stored, next);
-    if (truth) {
-      this.#checkSuspensions(next, truth);
-      const unanimous = [...truth.keys.values()].filter((key) => key.class === 'unanimous').length;
-      if (seal.totals.unanimous !== unanimous)
-        this.alarm('result', `the seal counts ${seal.totals.unanimous} unanimous keys, and not ${unanimous}`);
-    }
+    if (truth) this.#checkSuspensions(next, truth);
     const tombstones = next.leaves - 1 - next.rows.size;
     this.#base =
-      schema.absence === 'abstain' || tombstones > next.rows.size ? copyOf(this.bases.empty) : next;
+      this.facts.schema.absence === 'abstain' || tombstones > next.rows.size
+        ? copyOf(this.bases.empty)
+        : next;
     this.#records = null;
   }
 

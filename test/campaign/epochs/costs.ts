@@ -2,7 +2,7 @@ import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 
 /** The cost of some epochs to a set of banks. */
 export interface Cost {
-  /** Bytes that they sent. */
+  /** Bytes that they sent, apart from parts of bases. Those grow with the table, and have a limit of their own. */
   readonly bytes: number;
   /** Simulated milliseconds until all honest banks had sealed. */
   readonly ms: number;
@@ -17,7 +17,9 @@ export function costOf(records: readonly EpochRecord[], banks: readonly number[]
   const sum = (figure: (record: EpochRecord) => number): number =>
     records.reduce((total, record) => total + figure(record), 0);
   return {
-    bytes: sum(({ traffic }) => banks.reduce((total, bank) => total + traffic.sent[bank]!.bytes, 0)),
+    bytes:
+      sum(({ traffic }) => banks.reduce((total, bank) => total + traffic.sent[bank]!.bytes, 0)) -
+      sum(({ traffic }) => traffic.byLabel['base-part']?.bytes ?? 0),
     ms: sum(({ tookMs }) => tookMs),
     views: sum(({ views }) => views),
   };
