@@ -16,7 +16,7 @@ import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
-import type { History, Scenario } from './scenario.js';
+import { type History, honestOf, type Scenario } from './scenario.js';
 
 /** The strategies that lie to a bank that fetches a base, or ask for too much, but take part in epochs honestly. */
 const TRANSFER_STRATEGIES = ['false-base', 'slow-base', 'base-beggar'];
@@ -32,13 +32,59 @@ export const BASE_STRATEGIES: readonly string[] = [
   'withheld-result',
 ];
 
+/** The share of the scenarios without other recoveries in which a bank is made to fetch a base. */
+const TRANSFER_SHARE = 0.3;
 /** The share of the keys that a purge removes, which leaves more tombstones than rows. */
 const PURGED_SHARE = 0.75;
 /** About the number of steps that a bank takes in an epoch, for each bank of the consortium. */
 const STEPS_PER_BANK = 8;
 
 /** Adds a history and attacks on the base, and spreads the crashes over all epochs. */
-export function withHistory(scenario: Scenario, delta: number, random: Random): Scenario {
+export function withHistory(drawn: Scenario, delta: number, random: Random): Scenario {
+  const scenario = withChanges(drawn, delta, random);
+  const { faults, outages, reconfiguration, crashes } = scenario;
+  if (faults === 0 || outages || reconfiguration || crashes.some(({ disk }) => disk)) return scenario;
+  const transfer = random.fork('transfer');
+  return transfer.chance(TRANSFER_SHARE) ? withTransfer(scenario, delta, transfer) : scenario;
+}
+
+/**
+ * Makes an honest bank need a base from the others. Either it is down for an epoch and a Byzantine bank answers it
+ * falsely, or it is cut off for a while and the Byzantine banks make the seal depend on its signature.
+ */
+function withTransfer({ compared: _, ...scenario }: Scenario, delta: number, random: Random): Scenario {
+  const { banks, faults, epochs } = scenario;
+  const places = random.shuffle([...Array(banks).keys()]);
+  const bank = places.at(-1)!;
+  const attackedBy = (count: number, strategy: string) => {
+    const members = places.slice(0, count).sort((a, b) => a - b);
+    const byzantine = members.map((each) => ({
+      bank: each,
+      strategies: [strategy],
+      trigger: { kind: 'always' } as const,
+    }));
+    const others = honestOf(banks, byzantine).filter((each) => each !== bank);
+    const crashes = scenario.crashes.filter((crash) => others.includes(crash.bank));
+    // Hosts that crash in OPRF rounds, and banks that sit out, were drawn for other Byzantine banks.
+    const oprf = scenario.oprf && { ...scenario.oprf, crashes: [], maySitOut: false };
+    return { ...scenario, byzantine, crashes, ...(oprf && { oprf }) };
+  };
+  if (random.chance(0.5)) {
+    const from = random.int(epochs - 2);
+    const outages = [{ bank, from, afterMs: 0, until: from + 2 }];
+    return { ...attackedBy(1, random.pick(['false-base', 'false-base', 'slow-base'])), outages };
+  }
+  const fromMs = random.pick([0, random.int(20 * delta)]);
+  const cut = { fromMs, untilMs: fromMs + 40 * delta, groups: [places.slice(0, -1), [bank]] };
+  return {
+    ...attackedBy(faults, 'withheld-result'),
+    records: 8,
+    partitions: [cut],
+    healsAtMs: Math.max(scenario.healsAtMs, cut.untilMs),
+  };
+}
+
+function withChanges(scenario: Scenario, delta: number, random: Random): Scenario {
   const epochs = Math.max(scenario.epochs, 3 + random.int(scenario.oprf ? 2 : 3));
   const history: History = {
     changed: random.pick([0, 0.1, 0.3]),

@@ -162,7 +162,15 @@ export const baseBeggar = defineAdversary({
 });
 
 /** The messages with which an excluded executor could get the data, or a seal could do without that executor. */
-const WITHHELD: ReadonlySet<MessageType> = new Set(['result', 'common-sketch', 'records', 'base-part']);
+const WITHHELD: ReadonlySet<MessageType> = new Set([
+  'result',
+  'seal',
+  'compact-seal',
+  'history-response',
+  'common-sketch',
+  'records',
+  'base-part',
+]);
 
 /** Makes the seal depend on the signatures of honest executors that lack the data. */
 export const withheldResult = defineAdversary({
