@@ -66,7 +66,8 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
-  if (scenario.differenceMargin !== undefined) yield without(scenario, 'differenceMargin');
+  if (scenario.differenceMargin !== undefined && scenario.outlier === undefined)
+    yield without(scenario, 'differenceMargin');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
   // Proofs need aggregate statistics, so they go first.

@@ -22,15 +22,27 @@ it.each(BASE_STRATEGIES)('every guarantee holds while %s acts', (strategy) => {
   expect([...acted]).toEqual([strategy]);
 });
 
+it('an executor that cannot get the data fetches the base, and signs', () => {
+  const { violations, situations } = campaign.run({
+    ...changing,
+    outlier: 3,
+    differenceMargin: 3,
+    byzantine: [{ bank: 0, strategies: ['withheld-result'], trigger: { kind: 'always' } }],
+  });
+  expect(violations).toEqual([]);
+  expect(situations).toContain('a signature after fetching the base');
+});
+
 it.each([
-  ['shared', {}],
+  ['shared', { scattered: 0.5 }],
   ['private', { oprf: { budget: 100, allowance: 100 } }],
 ])('a history changes, removes, suspends, overrides and resets rows under the %s profile', (_, profile) => {
   const { violations, situations } = campaign.run({
     ...changing,
     ...profile,
     epochs: 5,
-    scattered: 0.5,
+    records: 24,
+    disputed: 0.5,
     history: { ...history, overriddenFrom: 1, purgedIn: 3 },
   });
   expect(violations).toEqual([]);

@@ -50,7 +50,7 @@ export function withHistory(drawn: Scenario, delta: number, random: Random): Sce
 
 /**
  * Makes an honest bank need a base from the others. Either it is down for an epoch and a Byzantine bank answers it
- * falsely, or it is cut off for a while and the Byzantine banks make the seal depend on its signature.
+ * falsely, or the Byzantine banks make the seal depend on its signature although it is no input.
  */
 function withTransfer({ compared: _, ...scenario }: Scenario, delta: number, random: Random): Scenario {
   const { banks, faults, epochs } = scenario;
@@ -74,11 +74,13 @@ function withTransfer({ compared: _, ...scenario }: Scenario, delta: number, ran
     const outages = [{ bank, from, afterMs: 0, until: from + 2 }];
     return { ...attackedBy(1, random.pick(['false-base', 'false-base', 'slow-base'])), outages };
   }
+  const withheld = { ...attackedBy(faults, 'withheld-result'), records: 8 };
+  // An outlier never gets the data. Under `private` its many records would take too long to evaluate.
+  if (!scenario.oprf && !scenario.provenRows) return { ...withheld, outlier: bank, differenceMargin: 3 };
   const fromMs = random.pick([0, random.int(20 * delta)]);
   const cut = { fromMs, untilMs: fromMs + 40 * delta, groups: [places.slice(0, -1), [bank]] };
   return {
-    ...attackedBy(faults, 'withheld-result'),
-    records: 8,
+    ...withheld,
     partitions: [cut],
     healsAtMs: Math.max(scenario.healsAtMs, cut.untilMs),
   };

@@ -8,6 +8,9 @@ import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/s
 import { applyHistory } from './history.js';
 import { honestOf, type Scenario } from './scenario.js';
 
+/** The number of records that only an outlier has. It is more than a sketch within `maxDifferences` can decode. */
+const OUTLIER_RECORDS = 400;
+
 /** Returns the names of the banks of the genesis manifest. */
 export const idsOf = (banks: number): string[] => Array.from({ length: banks }, (_, i) => `bank-${i}`);
 
@@ -23,7 +26,7 @@ export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> =>
 });
 
 /** Returns the largest number of keys in which honest datasets differ in any epoch, plus a margin. */
-function boundOf(scenario: Scenario, room: number): number {
+function boundOf({ outlier: _, ...scenario }: Scenario, room: number): number {
   const { epochs, banks, byzantine } = scenario;
   const honest = honestOf(banks, byzantine);
   const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
@@ -61,7 +64,13 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
   let generated: GeneratedDatasets;
   if (history) generated = applyHistory(history, untilNow(history.changed), seed);
   else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);
-  return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
+  if (scenario.scattered) generated = scatter(generated, scenario.scattered, random.fork('scattered'));
+  if (scenario.outlier === undefined) return generated;
+  const { truth } = generate({ ...options, records: OUTLIER_RECORDS, divergence: 0, disputed: 0, noise: 0 });
+  const own = generated.datasets[scenario.outlier]!.update({
+    records: truth.entries.map(({ values }) => values),
+  });
+  return { ...generated, datasets: generated.datasets.with(scenario.outlier, own) };
 }
 
 /**

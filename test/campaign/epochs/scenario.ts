@@ -48,6 +48,8 @@ export interface Scenario {
   readonly healsAtMs: number;
   /** Sets `maxDifferences` to the number of keys in which honest datasets differ, plus this margin. */
   readonly differenceMargin?: number;
+  /** An honest bank with so many records of its own that it cannot be an input. It requires `differenceMargin`. */
+  readonly outlier?: number;
   /** Symbols that a bank sends or requests first when it has no estimate; `FIRST_SYMBOLS` when left out. */
   readonly initialSymbols?: number;
   /** Requires proofs of at most this many rows, made by the stand-in prover. */
