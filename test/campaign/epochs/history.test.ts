@@ -34,15 +34,16 @@ it('an executor that cannot get the data fetches the base, and signs', () => {
 });
 
 it.each([
-  ['shared', { scattered: 0.5 }],
+  ['shared', {}],
   ['private', { oprf: { budget: 100, allowance: 100 } }],
 ])('a history changes, removes, suspends, overrides and resets rows under the %s profile', (_, profile) => {
   const { violations, situations } = campaign.run({
     ...changing,
     ...profile,
     epochs: 5,
-    records: 24,
-    disputed: 0.5,
+    disputed: 0.4,
+    // Most disputes stay closed, which leaves them to the overrides.
+    rateLimit: 2,
     history: { ...history, overriddenFrom: 1, purgedIn: 3 },
   });
   expect(violations).toEqual([]);
