@@ -5,6 +5,7 @@ import { whyBilateral } from '../../data/advice/looks-bilateral.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
+import { readerWithState } from '../../node/feeds/export-state.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { LocalRunOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
@@ -56,6 +57,7 @@ import { exceededLimits, FAILURES, type Failure } from '../result-limits.js';
 interface ReconcileFlags extends RowSelection, DryRunFlags {
   readonly schema: string;
   readonly out: string;
+  readonly state?: string;
   readonly adversary?: readonly Assignment[];
   readonly baseline?: boolean;
   readonly skipBadRows?: boolean;
@@ -98,7 +100,11 @@ export function define(command: Command): void {
     .requiredOption('--schema <schema.json>', 'the fields, key and rules of a record')
     .addOption(asOfOption())
     .addOption(whereOption())
-    .option('--out <directory>', 'directory for the result', DEFAULT_OUT);
+    .option('--out <directory>', 'directory for the result', DEFAULT_OUT)
+    .option(
+      '--state <directory>',
+      'keep private copies of CSV files, so that the next run parses only changed rows; other formats, files with bad, repeated or numbered rows or notices about rows, and files under a new header, dialect or selection are read whole',
+    );
   addDryRunOptions(command)
     .option(
       '--baseline',
@@ -168,6 +174,8 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
         schema,
         applySelection(tableFiles(bankFiles, banks, source), schema, flags),
         progress.show,
+        {},
+        flags.state === undefined ? undefined : readerWithState(schema, flags.state),
       ),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),

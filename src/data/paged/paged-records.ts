@@ -88,9 +88,15 @@ export class PagedRecords implements RecordStorage {
   /** @param pages the pages on which a {@link PageWriter} wrote `size` records of this schema */
   constructor(
     private readonly schema: Schema,
-    private readonly pages: Pages,
+    private readonly pages: Pick<Pages, 'read'>,
     readonly size: number,
   ) {}
+
+  /** Yields the pages that hold the records, in order. */
+  *allPages(): Generator<Uint8Array> {
+    for (let page = 0; page < COLUMNS * Math.ceil(this.size / BLOCK_ROWS); page++)
+      yield this.pages.read(page);
+  }
 
   digestsAround(row: number): DigestBlock {
     return this.#page(row, DIGESTS);

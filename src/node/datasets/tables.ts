@@ -19,6 +19,7 @@ export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile
 /**
  * Reads all files, even if some fail, so that all errors can be fixed in one go.
  * @param onProgress called with a line of progress for each file
+ * @param shortcut gives a file's table, and calls `readWhole` if it knows no cheaper way
  * @throws `USAGE_INVALID` if two arguments are the same file
  */
 export function readTableFiles(
@@ -26,10 +27,11 @@ export function readTableFiles(
   files: readonly TableFile[],
   onProgress: (text: string) => void,
   scratch: ScratchOptions = {},
+  shortcut = (_file: TableFile, readWhole: () => Promise<ReadTable>) => readWhole(),
 ): Promise<TableReadResult[]> {
-  return readEach(files, onProgress, async ({ file, dialect }) =>
-    readDataset(schema, await openSource(file, { dialect, schema }), { ...scratch, skipBadRows: true }),
-  );
+  const readWhole = async ({ file, dialect }: TableFile) =>
+    readDataset(schema, await openSource(file, { dialect, schema }), { ...scratch, skipBadRows: true });
+  return readEach(files, onProgress, (file) => shortcut(file, () => readWhole(file)));
 }
 
 /**

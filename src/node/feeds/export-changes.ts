@@ -1,43 +1,67 @@
 /** Turns the rows that differ between two exports into changes of records, if that equals reading the export whole. */
 
+import { statSync } from 'node:fs';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { type Claims, heldRecord, type RecordChange } from '../../data/base/claims.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { RecordChange } from '../../data/base/claims.js';
 import { keyDigestAt } from '../../data/records/merge.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { readCsv } from '../../sources/readers/csv/read-csv.js';
+import type { ReadTable } from '../../sources/table/table-loader.js';
+import { StorageFault } from '../datasets/page-file.js';
 import type { ExportCopy } from './export-copy.js';
 
 /** The largest number of differing rows. With more, a whole read takes less memory and not much more time. */
 const MAX_CHANGED_ROWS = 100_000;
 
+/** The earlier export's rules and keys. Its rows must be independent of each other. */
+interface EarlierTable {
+  readonly schema: Schema;
+  readonly dialect: Dialect;
+  isHeld(keyDigest: Uint8Array): boolean;
+}
+
 /**
- * Returns the changes from one export to the next, or null if only a whole read can tell them.
- * @param claims the records of the earlier export, whose rows must be independent of each other
+ * Returns the changes from one export to the next, with the tables of the removed and the added rows. Returns null
+ * if only a whole read can tell the changes.
  * @throws the errors of `readCsv`, with line numbers that mean nothing
  */
 export function changesBetween(
   earlier: ExportCopy,
   later: ExportCopy,
-  claims: Claims,
-  dialect: Dialect,
-): RecordChange[] | null {
-  const { schema } = claims.records;
+  { schema, dialect, isHeld }: EarlierTable,
+): { changes: RecordChange[]; removed: ReadTable; added: ReadTable } | null {
   const rows = later.changesSince(earlier);
   if (!rows || rows.removed.length + rows.added.length > MAX_CHANGED_ROWS) return null;
-  const removed = recordsOf(schema, earlier.excerpt(rows.removed), dialect);
-  const added = recordsOf(schema, later.excerpt(rows.added), dialect);
-  if (!removed || !added) return null;
-  const freedKeys = new Set(removed.map(({ keyDigest }) => toHex(keyDigest)));
+  const options = { file: 'the changed rows', dialect };
+  const removed = readCsv(schema, earlier.excerpt(rows.removed), options);
+  const added = readCsv(schema, later.excerpt(rows.added), options);
+  if (!removed.hasIndependentRows || !added.hasIndependentRows) return null;
+  const removals = recordsOf(removed).map(({ keyDigest }) => ({ keyDigest, bytes: null }));
+  const additions = recordsOf(added);
+  const freedKeys = new Set(removals.map(({ keyDigest }) => toHex(keyDigest)));
   // A key that is held and was not freed is also in an unchanged row.
-  if (added.some(({ keyDigest }) => !freedKeys.has(toHex(keyDigest)) && heldRecord(claims, keyDigest)))
-    return null;
-  return [...removed.map(({ keyDigest }) => ({ keyDigest, bytes: null })), ...added];
+  if (additions.some(({ keyDigest }) => !freedKeys.has(toHex(keyDigest)) && isHeld(keyDigest))) return null;
+  return { changes: [...removals, ...additions], removed, added };
 }
 
-function recordsOf(schema: Schema, excerpt: Uint8Array, dialect: Dialect): RecordChange[] | null {
-  const { dataset, hasIndependentRows } = readCsv(schema, excerpt, { file: 'the changed rows', dialect });
-  if (!hasIndependentRows) return null;
-  const { store, rows } = dataset;
+function recordsOf({ dataset: { store, rows } }: ReadTable): RecordChange[] {
   return Array.from(rows, (row) => ({ keyDigest: keyDigestAt(store, row), bytes: store.bytes(row) }));
+}
+
+/** Passes over an error of the input or the disk. The whole read that follows reports it, with the right line. */
+export function nullIfRefused(error: unknown): null {
+  if (isConcordatError(error) || error instanceof StorageFault) return null;
+  throw error;
+}
+
+/** Returns a dialect, with its selection of rows, as text. */
+export const rulesOf = (dialect: Dialect): string =>
+  JSON.stringify(dialect, (_, value) => (value instanceof Map ? [...value] : value));
+
+/** Returns a text that changes whenever a file is written or replaced. */
+export function versionOf(path: string | null): string {
+  const stats = path === null ? undefined : statSync(path, { bigint: true, throwIfNoEntry: false });
+  return [stats?.ino, stats?.size, stats?.ctimeNs].join();
 }

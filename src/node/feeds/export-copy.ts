@@ -27,6 +27,8 @@ const MAX_DIFFERING_BYTES = 2 ** 25;
 const LF = 0x0a;
 const CR = 0x0d;
 
+type ExportBytes = Pick<SourceFile, 'name' | 'size' | 'read'>;
+
 /** Consecutive whole rows on a page of the copy. */
 interface Chunk {
   readonly digest: string;
@@ -65,18 +67,30 @@ export class ExportCopy {
    * @throws `SourceError`, `TableError`, `StorageFault`
    */
   static async of(path: string, dialect: Dialect, scratch: ScratchOptions): Promise<ExportCopy | null> {
+    const file = new SourceFile(path);
+    try {
+      return await ExportCopy.from(file, dialect, scratch);
+    } finally {
+      file.close();
+    }
+  }
+
+  /** Like {@link of}, for the bytes of an open file. */
+  static async from(
+    file: ExportBytes,
+    dialect: Dialect,
+    scratch: ScratchOptions,
+  ): Promise<ExportCopy | null> {
     const { encoding, delimiter, quote, escape: escapes } = dialect;
     const isUnicode = encoding === null || encoding === 'utf-8';
     if (!isUnicode && !isSingleByte(encoding)) return null;
     if ([delimiter, quote, escapes].some((each) => each && each.charCodeAt(0) > 0x7f)) return null;
-    const file = new SourceFile(path);
     const copy = new ExportCopy(dialect, scratchPages(scratch));
     let isWhole = false;
     try {
       isWhole = await copy.#fill(file, isUnicode);
       return isWhole ? copy : null;
     } finally {
-      file.close();
       if (!isWhole) copy.close();
     }
   }
@@ -116,12 +130,17 @@ export class ExportCopy {
     return Buffer.from(this.#preamble + lines.join('\n'), 'latin1');
   }
 
+  /** Yields the bytes of the export, in order. */
+  *blocks(): Generator<Uint8Array> {
+    for (let page = 0; page <= (this.#chunks.at(-1)?.page ?? -1); page++) yield this.pages.read(page);
+  }
+
   close(): void {
     this.pages.close();
   }
 
   /** Reads the file into chunks, and returns whether that was possible. */
-  async #fill(file: SourceFile, isUnicode: boolean): Promise<boolean> {
+  async #fill(file: ExportBytes, isUnicode: boolean): Promise<boolean> {
     for (let offset = 0; offset < file.size; await nextTurn()) {
       const bytes = file.read(offset, Math.min(offset + BLOCK_BYTES, file.size));
       const isLast = offset + bytes.length === file.size;

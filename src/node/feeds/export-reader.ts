@@ -1,19 +1,16 @@
 /** Reads a bank's export in every epoch. Of a CSV file, it parses only the rows that changed since the last read. */
 
-import { statSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
-import { type Claims, changeClaims, claimsInSteps, rebase } from '../../data/base/claims.js';
+import { type Claims, changeClaims, claimsInSteps, heldRecord, rebase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { csvPathOf } from '../../sources/open.js';
-import { StorageFault } from '../datasets/page-file.js';
 import type { ScratchOptions } from '../datasets/read-dataset.js';
 import { type ExportSettings, locateExport, readLocated, type WholeRecords } from '../service/data-source.js';
-import { changesBetween } from './export-changes.js';
+import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
 import { ExportCopy } from './export-copy.js';
 
 /** A bank's records for an epoch, with the diagnostics from reading them. */
@@ -113,9 +110,11 @@ export class ExportReader {
     this.rebase(base);
     const kept = this.#kept;
     try {
-      const changes = kept && changesBetween(kept.copy, copy, kept.claims, dialect);
-      if (!changes) return null;
-      const claims = changeClaims(kept.claims, changes);
+      if (!kept) return null;
+      const isHeld = (key: Uint8Array) => heldRecord(kept.claims, key) !== null;
+      const found = changesBetween(kept.copy, copy, { schema: this.manifest.schema, dialect, isHeld });
+      if (!found) return null;
+      const claims = changeClaims(kept.claims, found.changes);
       expectProvable(this.manifest, claims.records);
       // An export without records gets a notice.
       const isEmpty = claims.records.size === 0 && claims.removed.length === base.summary.rows;
@@ -129,19 +128,4 @@ export class ExportReader {
     this.#kept?.copy.close();
     this.#kept = kept;
   }
-}
-
-/** Passes over an error of the input or the disk. The whole read that follows reports it, with the right line. */
-function nullIfRefused(error: unknown): null {
-  if (isConcordatError(error) || error instanceof StorageFault) return null;
-  throw error;
-}
-
-const rulesOf = (dialect: Dialect): string =>
-  JSON.stringify(dialect, (_, value) => (value instanceof Map ? [...value] : value));
-
-/** Returns a text that changes whenever a file is written or replaced. */
-function versionOf(path: string | null): string {
-  const stats = path === null ? undefined : statSync(path, { bigint: true, throwIfNoEntry: false });
-  return [stats?.ino, stats?.size, stats?.ctimeNs].join();
 }

@@ -77,6 +77,11 @@ export class ColumnSummariser {
     this.#hasPoint = dialect.thousands !== null;
   }
 
+  /** Whether a text such as `1.234`, which fits the field's scale, would be read without a notice. */
+  get rulesOutThousands(): boolean {
+    return this.#scale >= 3 && this.#hasPoint;
+  }
+
   add(line: number, text: string, value: Value, isTyped = false): void {
     const isOrdinary =
       (value === null) === (text === '') && !(typeof value === 'string' && isNullWord(value));

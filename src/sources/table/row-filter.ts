@@ -21,12 +21,15 @@ export function cellDialect(dialect: Dialect): Dialect {
   return isPlain ? PLAIN_DIALECT : dialect;
 }
 
+/** Returns one notice for each condition, with the number of rows that it excluded. */
+export const exclusionNotices = (where: readonly string[], excluded: readonly number[]): string[] =>
+  excluded.map((rows, i) => `${JSON.stringify(where[i])} leaves out ${rows} ${rows === 1 ? 'row' : 'rows'}`);
+
 /** Applies the conditions of a dialect's `where` to the rows of one table. */
 export class RowFilter {
   /** The indexes of the columns that the conditions read and that belong to no field. */
   readonly columns: number[] = [];
   readonly #tests: readonly {
-    readonly text: string;
     readonly holds: (row: SourceRow) => boolean;
     left: number;
   }[];
@@ -47,7 +50,6 @@ export class RowFilter {
       const named = schema.fields.findIndex(({ name }) => name === condition.name);
       const f = named >= 0 ? named : fieldsByColumn(schema).get(columnKey(condition.name));
       return {
-        text,
         holds: f === undefined ? this.#ofColumn(condition) : this.#ofField(f, condition),
         left: 0,
       };
@@ -68,14 +70,13 @@ export class RowFilter {
     return true;
   }
 
-  /**
-   * One notice for each condition, with the number of rows that it excluded. A row counts for the first
-   * condition that it fails.
-   */
+  /** The number of rows that each condition excluded. A row counts for the first condition that it fails. */
+  get excluded(): number[] {
+    return this.#tests.map(({ left }) => left);
+  }
+
   get notices(): string[] {
-    return this.#tests.map(
-      ({ text, left }) => `${JSON.stringify(text)} leaves out ${left} ${left === 1 ? 'row' : 'rows'}`,
-    );
+    return exclusionNotices(this.dialect.where, this.excluded);
   }
 
   #ofField(f: number, { name, operator, values }: Condition): (row: SourceRow) => boolean {

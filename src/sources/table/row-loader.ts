@@ -110,6 +110,10 @@ export class RowLoader {
     return this.#bad.length === 0 && this.#repeated.isEmpty && !this.#numberer && !hasInferredSigns;
   }
 
+  get rulesOutThousands(): boolean[] {
+    return this.#columns.map((column) => column.rulesOutThousands);
+  }
+
   get columns(): ColumnSummary[] {
     const columns = this.#columns.map((column, i) => column.summary(this.#columnName(i)));
     if (!hasSensitive(this.schema)) return columns;

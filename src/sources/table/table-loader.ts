@@ -45,6 +45,18 @@ export interface ReadTable<S extends Schema = Schema> {
    * only their own records. Bad, repeated and numbered rows rule this out, as do signs or a footer that are in doubt.
    */
   readonly hasIndependentRows: boolean;
+  /** @internal The facts behind the notices, or null if a notice is about particular rows. */
+  readonly noticeFacts: NoticeFacts | null;
+}
+
+/** @internal The facts from which a table's notices can be updated when some of its rows change. */
+export interface NoticeFacts {
+  /** The notices about the header, without the file's name. */
+  readonly ofHeader: readonly string[];
+  /** The number of rows that each condition of `where` excluded. */
+  readonly excluded: readonly number[];
+  /** For each field, whether the rows prevent the notice about a possible thousands separator. */
+  readonly rulesOutThousands: readonly boolean[];
 }
 
 /** The facts about a table that a person should check. */
@@ -117,7 +129,14 @@ export class TableLoader<S extends Schema = Schema> {
     this.#rows.checkTable();
     const dataset = this.#rows.endDataset();
     const hasIndependentRows = this.#rows.areIndependent && this.#footerNotice().length === 0;
-    return { dataset, ...this.#findings(dataset.size), repeats: this.#rows.repeats, hasIndependentRows };
+    const findings = this.#findings(dataset.size);
+    const { repeats, rulesOutThousands } = this.#rows;
+    const { excluded } = this.#filter;
+    const ofHeader = headerNotices(this.schema, this.#header);
+    const explained = ofHeader.length + excluded.length + (dataset.size === 0 ? 1 : 0);
+    const noticeFacts =
+      findings.notices.length === explained ? { ofHeader, excluded, rulesOutThousands } : null;
+    return { dataset, ...findings, repeats, hasIndependentRows, noticeFacts };
   }
 
   /** Ends a table whose destination is `book`. */
