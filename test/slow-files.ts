@@ -64,6 +64,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/bank/incremental.test.ts',
   'test/node/bank/apply.test.ts',
   'test/node/feeds/export-reader.test.ts',
+  'test/node/feeds/export-state.test.ts',
   'test/data/base/claims.test.ts',
   'test/node/bank/custom-transport.test.ts',
   'test/node/setup/save-oprf-share.test.ts',
