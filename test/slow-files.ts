@@ -139,6 +139,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/proposal/sketch-exchange-first-symbols.test.ts',
   'test/protocol/statistics/byzantine-dealers.test.ts',
   'test/protocol/statistics/proof-exchange.test.ts',
+  'test/protocol/statistics/unprovable-base.test.ts',
   'test/protocol/statistics/waits.test.ts',
   'test/protocol/sync/epoch-sync.test.ts',
   'test/protocol/sync/restart.test.ts',

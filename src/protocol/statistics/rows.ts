@@ -2,6 +2,7 @@ import { joinBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
+import { baseEntry } from '../../data/base/numbered-claims.js';
 import { claimIn } from '../../data/conflict/base-version.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -40,10 +41,30 @@ export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRo
  * Returns whether banks must prove their statistics under a draft. They do not if any input has more than
  * `maxRows` rows to prove, and the epoch then has no totals. Otherwise a Byzantine bank could make honest
  * dealers late: by claiming to lack records, it adds rows for everybody.
+ *
+ * Nor do they if an input holds a version of the base that cannot be proven. A Byzantine authority can have such
+ * a record sealed, and a bank that adopts it has no claim that {@link expectProvable} could refuse.
  */
-export const areProofsDue = ({ proofs }: Manifest, read: DecodedDraft): boolean =>
+export const areProofsDue = ({ proofs, schema }: Manifest, read: DecodedDraft): boolean =>
   proofs !== null &&
-  read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows);
+  read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows) &&
+  areBaseVersionsProvable(schema, read);
+
+/** The results of {@link areBaseVersionsProvable}, which decodes records. */
+const provable = new WeakMap<DecodedDraft, boolean>();
+
+/** Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the table. */
+function areBaseVersionsProvable(schema: Schema, read: DecodedDraft): boolean {
+  const result =
+    provable.get(read) ??
+    [...read.baseRows].every(
+      ([row, held]) =>
+        row.baseVersion === undefined ||
+        numbersOf(schema, baseEntry(schema, held)).every((value) => value === null || isValue(value)),
+    );
+  provable.set(read, result);
+  return result;
+}
 
 /**
  * Returns whether the host of some input must run the prover. A proof without rows is made and checked at

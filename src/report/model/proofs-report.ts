@@ -71,6 +71,6 @@ export function totalsWithheldByProofs(
   if (cause.state === 'unopened-rows')
     return 'no totals: a version that is in the sum was not opened, so that it could not be checked';
   return cause.state === 'not-asked'
-    ? 'no totals: a bank has more rows in the table than the manifest has proven'
+    ? 'no totals: a bank has more rows in the table than the manifest has proven, or a sealed number beyond 64 bits'
     : `no totals: the opened records did not confirm the rows of ${banks[cause.bank]!.id}, whose figures were in the sum`;
 }
