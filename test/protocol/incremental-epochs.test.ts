@@ -1,11 +1,18 @@
-import { describe, expect, it } from 'vitest';
-import { equalBytes } from '../../src/crypto/encoding/bytes.js';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import type { Base } from '../../src/data/base/base.js';
-import { type Claims, claimsOf } from '../../src/data/base/claims.js';
+import { type Claims, changeClaims, claimsOf, rebase } from '../../src/data/base/claims.js';
 import { fitsBase } from '../../src/data/base/numbered-claims.js';
 import { resultListCodec, sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
+import { ledgerFiles } from '../../src/node/ledger/observations.js';
+import { judgePromise } from '../../src/node/ledger/promises.js';
+import type { PromiseStatement } from '../../src/node/ledger/statements.js';
+import { Bank } from '../../src/protocol/bank.js';
 import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
@@ -151,6 +158,87 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     expect(sortedRows(sealed[leftOut]!.outcome!)).toHaveLength(RECORDS - 1);
   });
 
+  it('include a bank by its request, with the table of a full epoch', () => {
+    let late = -1;
+    const net = afterFirstEpoch({
+      delay: ({ from, message }) => (from === late && message.type === 'commitment' ? null : 100),
+    });
+    late = net.banks[0]!.next.schedule[1]!;
+    // The late bank shares two claims, lacks two, and has removals, a change and a new key of its own.
+    const changesOf = (bank: number): Changes =>
+      bank === late
+        ? { 1: 11, 3: null, 5: null, 8: null, 9: 91, 21: 1 }
+        : { 1: 11, 2: null, 3: null, 5: 50 + bank, 20: 5 };
+    const datasets = BANKS.map((bank) => datasetWith(changesOf(bank)));
+    const sealed = runEpoch(net, datasets)[(late + 1) % 4]!;
+    expect(sealed.seal.header.includedByRequest).toEqual([late]);
+    const { rows, totals, columns } = learnt(runEpoch(new Net(fixture), datasets)[0]!);
+    expect(learnt(sealed)).toMatchObject({ rows, totals, columns });
+  });
+
+  it('go on with a fetched base, although the first peer changes the last byte of a row', () => {
+    let hasLied = false;
+    // Under the `private` profile that byte is in the OPRF element, which the leaf's hash does not cover.
+    const lie: NonNullable<NetOptions['byzantine']>[number] = (packet) => {
+      const { message } = packet;
+      if (message.type !== 'base-part' || hasLied) return [packet];
+      hasLied = true;
+      const children = message.children.map((leaves) =>
+        leaves.with(1, leaves[1]!.with(-1, leaves[1]!.at(-1)! ^ 1)),
+      );
+      return [{ ...packet, message: { ...message, children } }];
+    };
+    const net = afterFirstEpoch({ byzantine: BANKS.map(() => lie) });
+    const { manifest, secrets, suite } = fixture;
+    const leaves = net.banks[0]!.base!.encodedLeaves(0, RECORDS + 1);
+    net.banks[0] = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite, chain: net.banks[0]!.next });
+    const sealed = runEpoch(
+      net,
+      BANKS.map(() => datasetWith({ 1: 11 })),
+    )[0]!;
+    expect(net.packets('base-part')).toHaveLength(2);
+    expect(net.banks[0].startedBase!.encodedLeaves(0, RECORDS + 1)).toEqual(leaves);
+    expect(sealed.outcome!.root).toEqual(sealed.seal.root);
+  });
+
+  it("keep a fed bank's vote for its old records after the others have changed them", () => {
+    const net = afterFirstEpoch();
+    const { keyDigest, bytes } = tableWith({ 7: 71 }).entries.find(({ values }) => values[0] === 7n)!;
+    let claims = changeClaims(claimsOf(net.banks[0]!.base!, tableWith()), [{ keyDigest, bytes }]);
+    const others = [1, 2, 3].map(() => datasetWith({ 1: 11, 2: null, 20: 5 }));
+    const full = learnt(runEpoch(new Net(fixture), [datasetWith({ 7: 71 }), ...others])[0]!);
+    for (const count of [1, 4]) {
+      const records = fixture.manifest.oprf ? withOutputs(claims.records) : claims.records;
+      const sealed = runEpoch(net, [{ ...claims, records }, ...others])[0]!;
+      expect(sealed.draft!.commitments[0]!.records).toBe(count);
+      expect(learnt(sealed)).toEqual(full);
+      claims = rebase(claims, net.banks[0]!.base!);
+    }
+  });
+
+  it("bind the keys of the base's rows, so that another bank's draft.json frames nobody", () => {
+    const { manifest, suite } = fixture;
+    const sealed = runEpoch(
+      afterFirstEpoch(),
+      [{ 3: 31 }, { 4: 41 }, {}, {}].map((each) => datasetWith(each)),
+    )[0]!;
+    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const epochs = new Map([[1, { folder, manifest, seal: sealed.seal, disclosurePenalties: [0, 0, 0, 0] }]]);
+    const keyOf = (key: bigint) =>
+      toHex(datasetWith().entries.find(({ values }) => values[0] === key)!.keyDigest);
+    const verdict = (draft: string, key: bigint) => {
+      writeFileSync(join(folder, 'draft.json'), draft);
+      const promise = { bank: 'bank-0', key: keyOf(key), wrong: null, epoch: 0, due: 1 } as PromiseStatement;
+      return judgePromise(promise, manifest, epochs, 1, suite).verdict;
+    };
+    const draft = ledgerFiles(manifest, 'bank-0', sealed).get('draft.json')!;
+    expect([3n, 4n, 6n].map((key) => verdict(draft, key))).toEqual(['broken', 'kept', 'kept']);
+    const forged = draft.replace(keyOf(3n), keyOf(6n));
+    expect(() => verdict(forged, 6n)).toThrow("the base's rows that were sealed");
+    expect(verdict(forged.replace('commonClaimsRoot', 'other'), 6n)).toBe('unproven');
+  });
+
   /** Runs an epoch in which the honest banks dispute key 5, and a Byzantine bank puts a record on that key's row. */
   function claimOnDisputedRow(key: number, amount: number) {
     const net = afterFirstEpoch();
@@ -215,6 +303,9 @@ describe('a Byzantine bank is no input', async () => {
       tables.map((table, bank) => (bank === byzantine ? claims : table)),
     );
     expect(sealed[(byzantine + 1) % 4]!.inputs).toEqual(BANKS.filter((bank) => bank !== byzantine));
+    // Its inclusion request names the same row, so it must not make the honest banks refuse the draft.
+    expect(net.packets('inclusion-request').some(({ from }) => from === byzantine)).toBe(true);
+    expect(sealed[(byzantine + 1) % 4]!.seal.header.slot.view).toBe(1 - view);
   });
 
   it('if its commitment names another base', () => {

@@ -1,6 +1,6 @@
 /** Claims as the protocol uses them: tied to the numbers of the base's rows, committed to, and summed. */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Entry, entryOf } from '../records/dataset.js';
 import { keyDigest } from '../records/record.js';
@@ -39,6 +39,35 @@ export const claimCount = ({ records, removed }: Claims): number => records.size
 export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
   const numbers = lanesToBytes(removed, 0, removed.byteLength);
   return hash('claims', base.blinding, recordsRoot(records.store, records.rows), numbers);
+}
+
+/** The digests of a base's row, which identify its key and record without revealing them. */
+export interface RowDigests {
+  readonly number: number;
+  readonly key: Uint8Array;
+  readonly record: Uint8Array;
+}
+
+/** Returns the digests of a base's row. */
+export const rowDigests = (schema: Schema, row: BaseRow): RowDigests => ({
+  number: row.number,
+  key: row.keyDigest,
+  record: baseEntry(schema, row).digest,
+});
+
+/**
+ * Returns the unsalted root of the common set. The conflict table names rows of the base only by number, so this
+ * root also binds their digests. A reader without the base can then check which keys the table is about.
+ *
+ * @param root the {@link claimsRoot} of the common claims
+ * @param contested the base's rows that the conflict table names, in any order
+ */
+export function commonSetRoot(root: Uint8Array, contested: readonly RowDigests[]): Uint8Array {
+  if (contested.length === 0) return root;
+  const rows = contested
+    .toSorted((a, b) => a.number - b.number)
+    .map(({ number, key, record }) => concatBytes(uint64(number), key, record));
+  return hash('claims', root, joinBytes(rows));
 }
 
 /** Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */

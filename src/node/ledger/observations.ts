@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { baseEntry } from '../../data/base/numbered-claims.js';
+import { rowDigests } from '../../data/base/numbered-claims.js';
 import { keyElementOf } from '../../data/oprf/wire-record.js';
 import { keyDigest } from '../../data/records/record.js';
 import { BREAK_KINDS } from '../../matching/open-items.js';
@@ -80,19 +80,24 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
 export function ledgerFiles(
   manifest: Manifest,
   bank: string,
-  { outcome, draft, seal, baseRows = [] }: SealedOutput,
+  { outcome, draft, seal, baseRows = [], commonClaimsRoot }: SealedOutput,
 ): Map<string, string> {
   const files = new Map<string, string>();
   if (draft) {
     // The table names a key of the base by its row, and the ledger outlives the bases.
-    const rows = baseRows.map((row) => ({
-      number: row.number,
-      key: toHex(row.keyDigest),
-      record: toHex(baseEntry(manifest.schema, row).digest),
-    }));
+    const rows = baseRows
+      .map((row) => rowDigests(manifest.schema, row))
+      .map(({ number, key, record }) => ({ number, key: toHex(key), record: toHex(record) }));
+    // This digest is unsalted, and only a base with rows blinds it.
+    const proof = rows.length > 0 && commonClaimsRoot && { commonClaimsRoot: toHex(commonClaimsRoot) };
     files.set(
       'draft.json',
-      jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)), baseRows: rows }),
+      jsonText({
+        version: 1,
+        canonical: toHex(encode(draftCodec(manifest.size), draft)),
+        baseRows: rows,
+        ...proof,
+      }),
     );
     const overrideSet = overrideSetIn(draft);
     if (overrideSet) files.set('overrides.json', jsonText(overrideSetDocument(manifest, overrideSet)));

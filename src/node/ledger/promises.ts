@@ -6,6 +6,7 @@ import * as v from 'valibot';
 import { equalBytes, equalOrAbsent, fromHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { commonSetRoot } from '../../data/base/numbered-claims.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
@@ -13,8 +14,10 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import {
   draftCodec,
   draftDigest,
+  draftSalt,
   matchesHeader,
   maxTableRows,
+  saltedRoot,
   tableRule,
 } from '../../protocol/proposal/draft.js';
 import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
@@ -46,9 +49,8 @@ export interface PromiseVerdict {
 
 /**
  * Judges a promise by one conflict table: that of the first epoch, from the due epoch on, in which the
- * promising bank is an input. That bank attested its own column, so no other bank is trusted. Only
- * the keys of the base's rows are taken from `draft.json` unchecked. No epoch can be
- * skipped in favour of a more convenient one.
+ * promising bank is an input. That bank attested its own column, so no other bank is trusted.
+ * No epoch can be skipped in favour of a more convenient one.
  * @param manifest the manifest under which the promise was made
  * @param last the last epoch that the ledger has read
  * @throws `LEDGER_REFUSED` if a stored draft is not the sealed one
@@ -101,6 +103,7 @@ const draftFileShape = v.object({
   baseRows: v.array(
     v.object({ number: v.pipe(naturalNumber, v.maxValue(2 ** 32 - 1)), key: hex32, record: hex32 }),
   ),
+  commonClaimsRoot: v.optional(hex32),
 });
 
 function verdictByTable(
@@ -111,7 +114,7 @@ function verdictByTable(
 ): [PromiseVerdict['verdict'], string] {
   const file = join(folder, 'draft.json');
   if (!existsSync(file)) return ['unproven', 'this bank has no draft.json; that of any other will do'];
-  const { canonical, baseRows } = readJsonAs(draftFileShape, file);
+  const { canonical, baseRows, commonClaimsRoot } = readJsonAs(draftFileShape, file);
   const draft = decode(draftCodec(manifest.size), fromHex(canonical));
   const { header } = seal;
   if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
@@ -125,6 +128,14 @@ function verdictByTable(
   const numbers = table.rows.flatMap(({ id }) => (isBaseRowId(id) ? [key.baseRowNumber(id)] : []));
   if (numbers.join() !== baseRows.map(({ number }) => number).join())
     return ['unproven', "draft.json does not list the base's rows of the table"];
+  if (baseRows.length > 0) {
+    if (!commonClaimsRoot)
+      return ['unproven', "this bank's draft.json cannot prove the base's rows; that of any input will do"];
+    const rows = baseRows.map((row) => ({ ...row, key: fromHex(row.key), record: fromHex(row.record) }));
+    const root = commonSetRoot(fromHex(commonClaimsRoot), rows);
+    if (!equalBytes(saltedRoot(draftSalt(draft.saltProof), root), header.commonRoot))
+      ledgerError(`${file} does not have the base's rows that were sealed`);
+  }
   const baseRow = baseRows.find((each) => each.key === statement.key);
   const id = baseRow ? key.baseRowId(baseRow.number) : key.keyId(fromHex(statement.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));

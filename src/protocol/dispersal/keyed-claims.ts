@@ -1,12 +1,15 @@
 /** A bank's claims under the sketch key of one view: indexed by key id, sketched, and split by a conflict table. */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import {
   baseEntry,
   baseRowOf,
   claimCount,
   claimsRoot,
+  commonSetRoot,
   type NumberedClaims,
+  type RowDigests,
+  rowDigests,
 } from '../../data/base/numbered-claims.js';
 import { holdingOf, isBaseRowId } from '../../data/conflict/base-version.js';
 import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
@@ -133,7 +136,11 @@ export class KeyedClaims {
 /** The claims that a bank makes outside the conflict table, and their root. */
 export class CommonClaims {
   readonly claims: NumberedClaims;
-  /** The `claimsRoot`. */
+  /** The `claimsRoot` of the claims alone. */
+  readonly claimsRoot: Uint8Array;
+  /** The rows of the base that the conflict table names. */
+  readonly contested: readonly RowDigests[];
+  /** The `commonSetRoot`. */
   readonly root: Uint8Array;
 
   constructor(
@@ -141,7 +148,13 @@ export class CommonClaims {
     private readonly excluded: ReadonlySet<string>,
   ) {
     this.claims = keyed.without(excluded);
-    this.root = claimsRoot(this.claims);
+    const { base, records } = this.claims;
+    this.claimsRoot = claimsRoot(this.claims);
+    this.contested = [...excluded].flatMap((id) => {
+      const row = base.summary.rows > 0 ? baseRowOf(base, keyed.key, fromHex(id)) : null;
+      return row ? [rowDigests(records.schema, row)] : [];
+    });
+    this.root = commonSetRoot(this.claimsRoot, this.contested);
   }
 
   get size(): number {

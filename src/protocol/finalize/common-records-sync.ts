@@ -1,7 +1,7 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Claims } from '../../data/base/claims.js';
-import { claimsRoot } from '../../data/base/numbered-claims.js';
+import { claimsRoot, commonSetRoot, type RowDigests } from '../../data/base/numbered-claims.js';
 import { isReserved } from '../../data/conflict/base-version.js';
 import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
 import { decodeWireRecord } from '../../data/oprf/wire-record.js';
@@ -42,6 +42,13 @@ const MAX_PAUSES = 8;
  */
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
+/** The claims that all inputs make, with their `claimsRoot` and the unsalted root of the common set. */
+interface CommonSet {
+  readonly claims: Claims;
+  readonly claimsRoot: Uint8Array;
+  readonly root: Uint8Array;
+}
+
 /**
  * Fetches the common claims, which every input makes, if the decided draft excludes this bank. At an input,
  * it serves them to excluded banks.
@@ -55,7 +62,8 @@ export const HOLDER_TIMEOUT_DELTAS = 12;
  * symbols.
  */
 export class CommonRecordsSync {
-  #common: { readonly claims: Claims; readonly root: Uint8Array } | null = null;
+  #common: CommonSet | null = null;
+  readonly #contested: readonly RowDigests[];
   #sketch: Sketch | null = null;
   /** The input that this bank currently compares with. */
   #holder = -1;
@@ -83,6 +91,7 @@ export class CommonRecordsSync {
   ) {
     const { inputs, commonRoot } = read.draft.header;
     const common = context.own.common(read.newView.sketchKey, new Set(read.rows.keys()));
+    this.#contested = common.contested;
     if (equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot))
       this.#common = common;
     // An input that has lost the records that it committed to cannot catch up, because the other inputs send
@@ -90,8 +99,8 @@ export class CommonRecordsSync {
     else this.#gaveUp = inputs.includes(context.self);
   }
 
-  /** The common claims with their unsalted root, or null while this bank does not have them. */
-  get common(): { readonly claims: Claims; readonly root: Uint8Array } | null {
+  /** The common set, or null while this bank does not have it. */
+  get common(): CommonSet | null {
     return this.#common;
   }
 
@@ -289,13 +298,14 @@ export class CommonRecordsSync {
       records: withEntries(mine.records, this.#fetched),
       removed: Uint32Array.from([...mine.removed, ...this.#removed]).sort(),
     };
-    const root = claimsRoot(claims);
+    const rootOfClaims = claimsRoot(claims);
+    const root = commonSetRoot(rootOfClaims, this.#contested);
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#tryNextHolder();
       return;
     }
-    this.#common = { claims, root };
+    this.#common = { claims, claimsRoot: rootOfClaims, root };
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
   }
 }

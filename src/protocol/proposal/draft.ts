@@ -54,7 +54,7 @@ export interface DraftHeader {
    */
   readonly includedByRequest: readonly number[];
   /**
-   * The salted `claimsRoot` of the common claims: the records and removals that all inputs claim alike.
+   * The salted `commonSetRoot` of the common claims: the records and removals that all inputs claim alike.
    */
   readonly commonRoot: Uint8Array;
   /** The number of common claims. */

@@ -165,6 +165,8 @@ export type Output =
       readonly draft?: DraftProposal;
       /** @internal The base's row for each row of the table whose key the base has. It is present with `draft`. */
       readonly baseRows?: readonly BaseRow[];
+      /** @internal The digest with which the draft proves `baseRows`. Missing if the bank lacks the common claims. */
+      readonly commonClaimsRoot?: Uint8Array;
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
