@@ -239,7 +239,7 @@ export const base = [
     edits: [
       {
         file: 'data/base/numbered-claims.ts',
-        find: "hash('claims', base.summary.root,",
+        find: "hash('claims', base.blinding,",
         replace: "hash('claims',",
       },
     ],
