@@ -222,7 +222,7 @@ describe('several epochs', () => {
       adversaries: new Map(),
       network: networkPreset('synchronous', { banks: 4 }),
       suite,
-      seed: 3,
+      seed: 4,
     });
     const schedules = Array.from({ length: 16 }, (_, epoch) => {
       const { complete, sealed } = run.runEpoch(epoch === 0 ? undefined : datasets);
