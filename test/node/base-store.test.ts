@@ -1,14 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import { openBaseStore } from '../../src/node/storage/base-store.js';
+import { isMarkedDamaged, openBaseStore } from '../../src/node/storage/base-store.js';
 import { build, ROOT } from '../cli/built.js';
 import { PRIVATE, range, SHARED, Table, transfer } from '../data/base/base-fixture.js';
+import { CHANGE_RECORD, damageBases, FIRST_BLOCK } from './storage/damage-bases.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bases-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -49,6 +50,7 @@ describe('bases on disk', () => {
     read.check();
     writer.pruneBefore(second.base.summary.root);
     expect(() => [...read.base.rows()]).toThrow('pruned');
+    expect(isMarkedDamaged(path)).toBe(false);
     expect(reader.get(first.base.summary.root)).toBeNull();
     second.with(reader.latest).check();
     expect(() => second.with(reader.latest).apply({})).toThrow('readonly');
@@ -65,6 +67,31 @@ describe('bases on disk', () => {
     expect(() => openBaseStore(path, PRIVATE)).toThrow(failure('LOG_FOREIGN'));
     writeFileSync(`${path}.txt`, 'x'.repeat(5000));
     expect(() => openBaseStore(`${path}.txt`, SHARED)).toThrow('not a database');
+  });
+
+  it.each([
+    ['a changed record', CHANGE_RECORD],
+    ['a lost page', `DELETE FROM pages WHERE id = ${FIRST_BLOCK + 5}`],
+    ['a changed undo record', `UPDATE pages SET value = zeroblob(12) WHERE id = ${5 * 2 ** 32}`],
+    [
+      "a page in another's place",
+      `UPDATE pages SET (checksum, value) = (SELECT checksum, value FROM pages WHERE id = ${FIRST_BLOCK + 5}) WHERE id = ${FIRST_BLOCK + 6}`,
+    ],
+    ['a root that names another base', 'UPDATE names SET value = 2'],
+  ])('are set aside once a reader has found %s', (name, sql) => {
+    const path = join(folder, name);
+    const writer = openBaseStore(path, SHARED);
+    const first = new Table(writer.empty).apply(FIRST);
+    first.apply(SECOND);
+    writer.close();
+    damageBases(path, sql);
+    const reader = openBaseStore(path, SHARED, { readOnly: true });
+    expect(() => [...reader.get(first.base.summary.root)!.rows()]).toThrow('is damaged');
+    reader.close();
+    const reopened = openBaseStore(path, SHARED);
+    expect(reopened.latest).toBe(reopened.empty);
+    expect([isMarkedDamaged(path), existsSync(`${path}.damaged-1`)]).toEqual([false, true]);
+    reopened.close();
   });
 
   it('keep the last base whole when the writer is killed after it has written part of the next', async () => {

@@ -42,13 +42,6 @@ const STAGED_BYTES = 2 ** 20;
 /** The received leaves of one block, with null for those that the starting base supplies. */
 const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
 
-function damaged(): never {
-  throw new Error('The store of bases is damaged.');
-}
-
-const decodeState = (description: Uint8Array): BaseState =>
-  unlessRefused(() => decode(stateCodec, description)) ?? damaged();
-
 /** Aborts the transaction of a received base that is not the expected one. */
 class WrongBase extends Error {}
 
@@ -132,7 +125,7 @@ export class PagedBaseStore implements BaseStore {
     const kept = this.#pages.lookUp(rootName(root));
     if (kept === null) return;
     const forget = (description: Uint8Array): void => {
-      for (const name of namesOf(decodeState(description))) this.#pages.setName(name, null);
+      for (const name of namesOf(this.#decodeState(description))) this.#pages.setName(name, null);
     };
     this.#pages.transaction(() => this.#versions.pruneBefore(kept, forget));
     for (const number of this.#open.keys()) if (number < kept) this.#open.delete(number);
@@ -159,7 +152,7 @@ export class PagedBaseStore implements BaseStore {
     if (!sibling || this.#versions.last > 0) return null;
     this.#pages.transaction(() => {
       this.#versions.copyFirst(sibling);
-      for (const name of namesOf(decodeState(this.#versions.get(1)!.description)))
+      for (const name of namesOf(this.#decodeState(this.#versions.get(1)!.description)))
         this.#pages.setName(name, 1);
     });
     return this.#numbered(1);
@@ -179,7 +172,7 @@ export class PagedBaseStore implements BaseStore {
 
   #staged(block: number): (Uint8Array | null)[] {
     const page = this.#pages.get(STAGING, block);
-    return page ? (unlessRefused(() => decode(stagedCodec, page)) ?? damaged()) : [];
+    return page ? (unlessRefused(() => decode(stagedCodec, page)) ?? this.#pages.reportDamage()) : [];
   }
 
   #finishReceiving(summary: BaseSummary, parent: StoredBase): Base | null {
@@ -224,21 +217,27 @@ export class PagedBaseStore implements BaseStore {
       for (const name of namesOf(state)) this.#pages.setName(name, version.number);
       return state.root;
     });
-    return this.get(root) ?? damaged();
+    return this.get(root) ?? this.#pages.reportDamage();
   }
 
   #named(name: Uint8Array): Base | null {
     const number = this.#pages.lookUp(name);
-    return number === null ? null : this.#numbered(number);
+    const base = number === null ? null : this.#numbered(number);
+    if (base && !namesOf(base.state).some((own) => equalBytes(own, name))) this.#pages.reportDamage();
+    return base;
   }
 
-  #numbered(number: number): Base | null {
+  #decodeState(description: Uint8Array): BaseState {
+    return unlessRefused(() => decode(stateCodec, description)) ?? this.#pages.reportDamage();
+  }
+
+  #numbered(number: number): StoredBase | null {
     const open = this.#open.get(number);
     if (open) return open;
     // Another process may have pruned the base just now.
     const stored = this.#versions.get(number);
     if (!stored) return null;
-    const base = this.#baseOf(this.#versions, stored.version, decodeState(stored.description));
+    const base = this.#baseOf(this.#versions, stored.version, this.#decodeState(stored.description));
     if (this.#open.size >= OPEN_BASES) this.#open.delete(this.#open.keys().next().value!);
     this.#open.set(number, base);
     return base;

@@ -19,6 +19,8 @@ export interface PageStore {
   setName(name: Uint8Array, number: number | null): void;
   /** Runs `write`, whose changes are durable when it returns, and are all undone if it throws. All writes are in one. */
   transaction<T>(write: () => T): T;
+  /** Throws, because the caller has found that something which it stored is missing or unreadable. */
+  reportDamage(): never;
 }
 
 /** A {@link PageStore} in memory. */
@@ -66,6 +68,10 @@ export class MemoryPageStore implements PageStore {
     } finally {
       this.#rollback = [];
     }
+  }
+
+  reportDamage(): never {
+    throw new Error('The store of bases is damaged.');
   }
 
   #change<K, V>(map: Map<K, V>, key: K, value: V | undefined): void {

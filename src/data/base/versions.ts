@@ -63,10 +63,6 @@ function undo(page: Uint8Array, record: Uint8Array): Uint8Array {
   );
 }
 
-function missing(): never {
-  throw new Error('The base is no longer in its store: it was pruned, or the store is damaged.');
-}
-
 /** The versions of all tables in a {@link PageStore}. The caller wraps writes in a transaction. */
 export class Versions {
   /** Recently read pages, by version and page. The cache is emptied when it is full. */
@@ -103,14 +99,16 @@ export class Versions {
 
   /** Returns a page of a version, which may still be in the making. */
   readUncached({ table, number }: Version, page: number): Uint8Array {
-    return this.#rewind(page, this.store.get(pagesOf(table), page) ?? missing(), number).subarray(STAMP);
+    return this.#rewind(page, this.store.get(pagesOf(table), page) ?? this.#missing(number), number).subarray(
+      STAMP,
+    );
   }
 
   /** Begins a version with the pages of `parent`, or the first version of a new table. */
   begin(parent: Version | null): Version {
     const number = this.#range().last + 1;
     if (!parent) return { table: number, number };
-    if (!this.get(parent.number)) missing();
+    if (!this.get(parent.number)) this.#missing(parent.number);
     const version = { table: parent.table, number };
     // History is linear. To branch off an older version, the new one first restores what was written since.
     const newest = this.#newest(parent.table);
@@ -153,7 +151,7 @@ export class Versions {
   pruneBefore(kept: number, onDelete: (description: Uint8Array) => void): void {
     const { first, last } = this.#range();
     for (let number = first; number < kept; number++) {
-      const { version, description } = this.get(number) ?? missing();
+      const { version, description } = this.get(number) ?? this.store.reportDamage();
       onDelete(description);
       this.store.delete(CATALOG, number);
       this.store.clear(undoLogOf(number + 1));
@@ -166,12 +164,18 @@ export class Versions {
   #rewind(page: number, newest: Uint8Array, version: number): Uint8Array {
     let bytes = newest;
     while (readUint32(bytes, 0) > version)
-      bytes = undo(bytes, this.store.get(undoLogOf(readUint32(bytes, 0)), page) ?? missing());
+      bytes = undo(bytes, this.store.get(undoLogOf(readUint32(bytes, 0)), page) ?? this.#missing(version));
     return bytes;
   }
 
+  /** Throws for a page that is not there. Every page of a version is, unless the version was pruned. */
+  #missing(version: number): never {
+    if (version >= this.#range().first) this.store.reportDamage();
+    throw new Error('The base is no longer in its store, because it was pruned.');
+  }
+
   #newest(table: number): number {
-    return readUint32(this.store.get(pagesOf(table), NEWEST) ?? missing(), 0);
+    return readUint32(this.store.get(pagesOf(table), NEWEST) ?? this.store.reportDamage(), 0);
   }
 
   #range(): { first: number; last: number } {

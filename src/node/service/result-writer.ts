@@ -189,7 +189,13 @@ export class ResultWriter {
     const stored = new StoredResults(manifest, directory, firstEpoch);
     try {
       const result = referenceTo(manifest, epoch, sealed.outcome!);
-      const outcome = { ...sealed.outcome!, base: stored.get(result).base };
+      const base = stored.find(result)?.base;
+      // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
+      if (!base) {
+        this.#write({ ...pending, sealed: { ...sealed, outcome: null } });
+        return;
+      }
+      const outcome = { ...sealed.outcome!, base };
       // Another manifest may have another schema, so its first result is written as a whole.
       const earlier = this.#latest?.firstEpoch === firstEpoch ? this.#latest.result : null;
       const earlierRows = earlier && stored.find(earlier);

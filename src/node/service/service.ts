@@ -25,10 +25,10 @@ import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
-import { isDiskFailure } from '../storage/base-store.js';
-import type { LogState } from '../storage/store.js';
+import { isDiskFailure, isMarkedDamaged } from '../storage/base-store.js';
+import { basesPath, type LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
-import { readConfig } from './config.js';
+import { readConfig, storeFolder } from './config.js';
 import { openConnectedBank, type ServedBank } from './connected-bank.js';
 import { expectLogCanFollow } from './log-reconfiguration.js';
 import { errorFields, type NodeLog } from './logger.js';
@@ -211,7 +211,8 @@ export class NodeService {
       } catch (error) {
         const fields = errorFields(error);
         if (this.#stopAt !== null && /_CLOSED$/.test(fields.code)) break;
-        if (!TRANSIENT_ERRORS.test(fields.code) && !isDiskFailure(error)) throw error;
+        if (!TRANSIENT_ERRORS.test(fields.code) && !isDiskFailure(error) && !this.#hasDamagedBases)
+          throw error;
         this.#failure = fields.reason;
         this.log.alert('error', 'out of service', fields);
         this.options.onError?.(error);
@@ -228,6 +229,11 @@ export class NodeService {
     this.log.write(unwritten > 0 ? 'error' : 'info', 'stopped', { unwritten });
     const isComplete = this.#periods ? this.#periods.hasMatched : this.#session?.last?.isComplete === true;
     return unwritten === 0 && (!this.options.once || isComplete);
+  }
+
+  /** Whether the store of bases is marked as damaged. The next session sets it aside, and fetches the base. */
+  get #hasDamagedBases(): boolean {
+    return isMarkedDamaged(basesPath(storeFolder(this.#config.directory, this.#consortium.chain.epoch)));
   }
 
   async #runSession(): Promise<void> {
@@ -277,6 +283,9 @@ export class NodeService {
         this.options.onChange?.();
         await this.#sleep(TICK_MS);
         if (failure) throw failure;
+        // A read of the records, of a result or of a receipt may have found the damage, in any process.
+        if (this.#hasDamagedBases)
+          throw new Error('the store of bases is damaged, so the table is fetched again');
       }
     } finally {
       this.#bank = null;

@@ -1,10 +1,14 @@
 /**
  * A bank's bases on disk, in one SQLite file. SQLite's write-ahead log makes each base one atomic, durable
  * transaction, and lets other processes read while the node writes. The file is not mapped into memory.
+ *
+ * SQLite does not notice changed bytes in a value, and a bank would vote for them. So each page has a checksum. Any
+ * process that finds damage marks the store, and the next one to open it for writing starts an empty one.
  */
 
-import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { crc32 } from 'node:zlib';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseStore } from '../../data/base/base.js';
@@ -30,7 +34,7 @@ interface Database {
 }
 type Parameter = number | Uint8Array;
 interface Statement {
-  get(...values: Parameter[]): { readonly value: unknown } | undefined;
+  get(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown } | undefined;
   all(...values: Parameter[]): { readonly value: unknown }[];
   run(...values: Parameter[]): unknown;
 }
@@ -53,7 +57,8 @@ const WRITER_SETTINGS = `
 const TABLES = `
   PRAGMA application_id = ${APPLICATION_ID};
   CREATE TABLE format (value BLOB NOT NULL);
-  CREATE TABLE pages (id INTEGER PRIMARY KEY, value BLOB NOT NULL); -- The id is space * 2^32 + key.
+  -- The id is space * 2^32 + key.
+  CREATE TABLE pages (id INTEGER PRIMARY KEY, checksum INTEGER NOT NULL, value BLOB NOT NULL);
   CREATE TABLE names (name BLOB PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID;`;
 
 /** Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to Node.js 20. */
@@ -93,12 +98,55 @@ function inTransaction<T>(database: Database, write: () => T): T {
   }
 }
 
-function pagesIn(database: Database): PageStore {
+/** Returns the CRC-32 of a page. It starts from the page's id, so that a page in another's place fails too. */
+const checksumOf = (space: number, key: number, bytes: Uint8Array): number =>
+  crc32(bytes, (Math.imul(space, 0x9e3779b1) ^ key) >>> 0);
+
+/** Returns the primary result code of an error of SQLite, and 0 for any other error. */
+const resultCodeOf = (error: unknown): number =>
+  ((error as { errcode?: number } | null)?.errcode ?? 0) & 0xff;
+
+const damageMarkOf = (path: string): string => `${path}-damaged`;
+
+/** Returns whether some process has found a file of bases to be damaged since it was last opened for writing. */
+export const isMarkedDamaged = (path: string): boolean =>
+  path !== TEMPORARY && existsSync(damageMarkOf(path));
+
+/** Marks a store as damaged, and throws. The error is no `ConcordatError`, which a bank would blame on a peer. */
+function throwDamaged(path: string, cause?: unknown): never {
+  try {
+    if (path !== TEMPORARY) createPrivately(damageMarkOf(path));
+  } catch {
+    // A reader may not be allowed to write there. The error still says what is wrong.
+  }
+  throw new Error(`The store of bases ${path} is damaged.`, { cause });
+}
+
+/** Renames a damaged store to `NAME.damaged-N`. The mark goes last, so that the next start finishes after a crash. */
+function setAside(path: string): void {
+  let number = 1;
+  while (existsSync(`${path}.damaged-${number}`)) number++;
+  for (const suffix of ['-wal', '-shm', ''])
+    if (existsSync(path + suffix)) renameSync(path + suffix, `${path}.damaged-${number}${suffix}`);
+  rmSync(damageMarkOf(path));
+}
+
+function pagesIn(database: Database, path: string): PageStore {
+  /** Runs statements, and takes `SQLITE_CORRUPT` and `SQLITE_NOTADB` for damage. Every write is in a transaction. */
+  const watched = <T>(run: () => T): T => {
+    try {
+      return run();
+    } catch (error) {
+      if ([11, 26].includes(resultCodeOf(error))) throwDamaged(path, error);
+      throw error;
+    }
+  };
   const id = '(? << 32) + CAST(? AS INTEGER)';
   const inSpace = 'id BETWEEN (? << 32) AND (? << 32) + 0xffffffff';
-  const get = database.prepare(`SELECT value FROM pages WHERE id = ${id}`);
+  const get = database.prepare(`SELECT checksum, value FROM pages WHERE id = ${id}`);
   const put = database.prepare(
-    `INSERT INTO pages VALUES (${id}, ?) ON CONFLICT DO UPDATE SET value = excluded.value`,
+    `INSERT INTO pages VALUES (${id}, ?, ?)
+     ON CONFLICT DO UPDATE SET checksum = excluded.checksum, value = excluded.value`,
   );
   const remove = database.prepare(`DELETE FROM pages WHERE id = ${id}`);
   const keys = database.prepare(`SELECT id & 0xffffffff AS value FROM pages WHERE ${inSpace} ORDER BY id`);
@@ -108,16 +156,19 @@ function pagesIn(database: Database): PageStore {
   const removeName = database.prepare('DELETE FROM names WHERE name = ?');
   return {
     get(space, key) {
-      const row = get.get(space, key);
-      return row ? plainBytes(row.value) : null;
+      const row = watched(() => get.get(space, key));
+      if (!row) return null;
+      const bytes = ArrayBuffer.isView(row.value) ? plainBytes(row.value) : null;
+      return bytes && checksumOf(space, key, bytes) === row.checksum ? bytes : throwDamaged(path);
     },
-    put: (space, key, bytes) => put.run(space, key, bytes),
+    put: (space, key, bytes) => put.run(space, key, checksumOf(space, key, bytes), bytes),
     delete: (space, key) => remove.run(space, key),
     keys: (space) => keys.all(space, space).map(({ value }) => value as number),
     clear: (space) => clear.run(space, space),
-    lookUp: (name) => (lookUp.get(name)?.value as number | undefined) ?? null,
+    lookUp: (name) => (watched(() => lookUp.get(name))?.value as number | undefined) ?? null,
     setName: (name, number) => (number === null ? removeName.run(name) : setName.run(name, number)),
-    transaction: (write) => inTransaction(database, write),
+    transaction: (write) => watched(() => inTransaction(database, write)),
+    reportDamage: () => throwDamaged(path),
   };
 }
 
@@ -155,20 +206,19 @@ function prepareFile(database: Database, { schema, oprf }: WireRecordFormat, rea
  * @throws as {@link openBaseStore} does
  */
 export function expectBaseStore(path: string, format: WireRecordFormat): void {
-  if (existsSync(path)) openBaseStore(path, format, { readOnly: true }).close();
+  if (existsSync(path) && !isMarkedDamaged(path)) openBaseStore(path, format, { readOnly: true }).close();
   else loadSqlite();
 }
 
 /** Deletes a file of bases that no process writes, with the files beside it. */
 export function removeBaseStore(path: string): void {
-  for (const suffix of ['', '-wal', '-shm']) rmSync(path + suffix, { force: true });
+  for (const suffix of ['', '-wal', '-shm', '-damaged']) rmSync(path + suffix, { force: true });
 }
 
 /** Returns whether an error, or one of its causes, is SQLite's `SQLITE_IOERR` or `SQLITE_FULL`. */
 export function isDiskFailure(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  const { errcode = 0 } = error as { errcode?: number };
-  return [10, 13].includes(errcode & 0xff) || isDiskFailure(error.cause);
+  return [10, 13].includes(resultCodeOf(error)) || isDiskFailure(error.cause);
 }
 
 /** The path for which SQLite creates a private temporary file without a name, which not even a crash leaves behind. */
@@ -181,6 +231,9 @@ export const TEMPORARY = '';
  * Its folder must exist. One process may write, and
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
  * about 40 MB at most.
+ *
+ * Every page is checked when it is read. A read that finds damage throws, and marks the file. Opening it for writing
+ * again then renames it to `NAME.damaged-N` and starts an empty store, into which a new `Bank` fetches its base.
  *
  * @throws `LogError` `LOG_FOREIGN` or `LOG_FAILED`, or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * thrown as SQLite's own errors.
@@ -208,13 +261,14 @@ export function openBaseStore(
     open?.close();
   };
   try {
+    if (!readOnly && isMarkedDamaged(path)) setAside(path);
     if (!readOnly && path !== TEMPORARY) createPrivately(path);
     database = new DatabaseSync(path, { readOnly });
     if (!prepareFile(database, format, readOnly)) {
       const what = 'not a store of tables with this schema and profile';
       throwLogError({ code: 'LOG_FOREIGN', path, what }, `the file is ${what}`);
     }
-    return Object.assign(new PagedBaseStore(format, pagesIn(database)), { close });
+    return Object.assign(new PagedBaseStore(format, pagesIn(database, path)), { close });
   } catch (error) {
     close();
     if (error instanceof ConcordatError) throw error;

@@ -10,6 +10,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyReceipt } from '../../../src/verify.js';
 import { BANKS, freeAddresses, KEYS, suite, until } from '../service/world.js';
+import { CHANGE_RECORD, damageBases } from '../storage/damage-bases.js';
 import { EmbeddedWorld } from './embedded-world.js';
 
 const schema = defineSchema({
@@ -138,6 +139,21 @@ describe('an epoch after the first', () => {
     table.set(3, 'new');
     expect((await world.seal(2))[0]).toMatchObject({ state: 'complete', changesSince: 1 });
     expect(world.table('a', 2)).toBe(tableText());
+  });
+
+  it('gets no claim from a damaged page: the bank fetches the sealed table again, and takes part', async () => {
+    await configure('shared');
+    await world.open(BANKS, { records });
+    await world.seal(0);
+    await world.bank('d').close({ force: true });
+    damageBases(world.at('d/state/from-0/bases'), CHANGE_RECORD);
+    await world.open('d', { records });
+    await until(() => world.bank('d').status().linked.length === 3);
+    table.set(1, 'new');
+    await world.seal(1);
+    expect(world.json('d/results/000001/epoch.json')).toMatchObject({ state: 'complete', claims: 1 });
+    expect(world.table('d', 1)).toBe(tableText());
+    expect(existsSync(world.at('d/state/from-0/bases.damaged-1'))).toBe(true);
   });
 
   it('is joined by a bank that was away, or lost its bases, once it has fetched the sealed table', async () => {
