@@ -183,6 +183,8 @@ export class Bank {
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
+  /** The draft of the previous epoch. It outlasts the release of that epoch, because its override set still applies. */
+  #lastAgreed: Epoch['agreed'];
   /** The root of the base that the last epoch which this bank left has sealed. */
   #previousBase: Uint8Array | null = null;
 
@@ -421,7 +423,7 @@ export class Bank {
     );
     const safety = new Safety(this.#chain.epoch, manifest.size, this.#wal);
     for (const entry of this.#log) safety.restore(entry);
-    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
+    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#lastAgreed };
     this.#epoch = new Epoch(
       {
         ...setting,
@@ -467,6 +469,7 @@ export class Bank {
     if (this.#previousBase && !this.options.bases) this.#pruneBases(this.#previousBase);
     this.#previousBase = this.#epoch!.seal!.base.root;
     this.#previous = this.#epoch;
+    this.#lastAgreed = this.#epoch!.agreed;
     this.#epoch = null;
     this.#chain = next;
     this.#resetEpochState();
@@ -504,7 +507,7 @@ export class Bank {
     // it starts the 3Δ timer for that message, so that the timer does not include this work.
     own.dataRoot();
     own.statistics(manifest.statistics);
-    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
+    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#lastAgreed };
     return { own, overrideOffer: selectOverrides(setting, overrideSets, this.#log, run) };
   }
 
@@ -557,6 +560,7 @@ export class Bank {
         this.#amnesiaDetected = false;
         this.#epoch = null;
         this.#previous = null;
+        this.#lastAgreed = undefined;
         this.#epochSync.enterAmnesia();
       }
       const start = this.#waitingStart;
@@ -667,6 +671,7 @@ export class Bank {
     for (const { seal } of epochs) this.#accusations.onSealed(seal.evidence);
     this.#epoch = null;
     this.#previous = null;
+    this.#lastAgreed = undefined;
     this.#chain = chain;
     this.#wal.write({ type: 'sealed', epoch: chain.epoch - 1 });
     this.#resetEpochState();

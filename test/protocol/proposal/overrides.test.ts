@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { readOverride } from '../../../src/data/outcome/override.js';
@@ -11,6 +11,7 @@ import {
   type OverrideSet,
   signOverrideSet,
 } from '../../../src/protocol/config/override-set.js';
+import { Epoch } from '../../../src/protocol/epoch.js';
 import { bareCommitmentCodec } from '../../../src/protocol/proposal/commitment.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
@@ -102,6 +103,19 @@ describe('overrides', () => {
       );
     },
   );
+
+  it('still apply after the banks have freed the memory of the large epoch that agreed them', () => {
+    const isLarge = vi.spyOn(Epoch.prototype, 'claimCount', 'get').mockReturnValue(1_000_000);
+    onTestFinished(() => isLarge.mockRestore());
+    const overrideSet = signed(nextOverrideSet(manifest, null, { ...terms, add: [of('1', '9', null)] }));
+    const net = new Net(fixture);
+    for (const bank of secrets.keys())
+      net.input(bank, { type: 'start', dataset: net.dataset(bank), overrideSets: [overrideSet] });
+    net.run();
+    expect(net.banks.map(({ chain }) => chain.epoch)).toEqual([1, 1, 1, 1]);
+    net.start().run();
+    expect(net.output(0, 'sealed').map(({ seal }) => seal.header.overrides?.number)).toEqual([1, 1]);
+  });
 
   it('are not signed where a number comes back, a key has two, or a value is none', () => {
     const first = nextOverrideSet(manifest, null, { ...terms, add: [of('1', '9', null)] });
