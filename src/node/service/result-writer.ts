@@ -219,20 +219,26 @@ export class ResultWriter {
   /**
    * Deletes the bases that no remaining folder refers to, if `keepResults` is set.
    * @param firstEpochs the first epoch of each manifest, up to the one in force
+   * @param current the root of the next epoch's base, or null while the bank fetches it
    * @param pruneBefore deletes the earlier bases from the store of the manifest in force
    * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`
    */
-  pruneBases(firstEpochs: readonly number[], pruneBefore: (root: Uint8Array) => void): void {
+  pruneBases(
+    firstEpochs: readonly number[],
+    current: Uint8Array | null,
+    pruneBefore: (root: Uint8Array) => void,
+  ): void {
     const { results, directory } = this.config;
-    if (this.#basesPrunedAt === this.#prunedAt) return;
+    if (this.#basesPrunedAt === this.#prunedAt || this.#pending.size > 0) return;
     const folder = epochFolders(results).find((each) => existsSync(join(each, LIST_FILE)));
-    const oldest = folder && readListFile(folder);
-    if (oldest) {
-      for (const first of firstEpochs.filter((each) => each < oldest.firstEpoch))
-        asOutput(directory, () => removeBaseStore(basesPath(storeFolder(directory, first))));
-      if (oldest.firstEpoch === firstEpochs.at(-1))
-        pruneBefore(fromHex((oldest.previous ?? oldest.result).base));
-    }
+    const oldest = folder ? readListFile(folder) : null;
+    // A bank that only follows the seals has no rows in any folder, but it fetches every base.
+    const root = oldest ? fromHex((oldest.previous ?? oldest.result).base) : current;
+    if (!root) return;
+    const firstEpoch = oldest?.firstEpoch ?? firstEpochs.at(-1)!;
+    for (const first of firstEpochs.filter((each) => each < firstEpoch))
+      asOutput(directory, () => removeBaseStore(basesPath(storeFolder(directory, first))));
+    if (firstEpoch === firstEpochs.at(-1)) pruneBefore(root);
     this.#basesPrunedAt = this.#prunedAt;
   }
 

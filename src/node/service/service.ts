@@ -305,7 +305,7 @@ export class NodeService {
     await this.#attempt('results not pruned', () => {
       this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old }));
       const firstEpochs = configurationsUpTo(session.consortium).map(({ chain }) => chain.epoch);
-      this.#results.pruneBases(firstEpochs, connected.pruneBases);
+      this.#results.pruneBases(firstEpochs, session.base?.summary.root ?? null, connected.pruneBases);
     });
     if (connected.periods) return this.#tickPeriods(connected.periods, isWritten);
     // With `once`, a bank that began its epoch only after the others had sealed it keeps running for the

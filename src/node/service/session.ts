@@ -132,6 +132,11 @@ export class Session {
     return this.barrier.epoch;
   }
 
+  /** The base of that epoch, or null until the bank has it. */
+  get base(): Base | null {
+    return this.#base;
+  }
+
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
     return this.barrier.isNeeded(now());
