@@ -16,7 +16,9 @@ import { epochRequestCodec, type SignerSealedOutput } from '../host/signer-reque
 import { signStoredRoot } from '../host/stored-root.js';
 import { expectOprf } from '../oprf/host.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
+import { isMarkedDamaged } from '../storage/base-store.js';
 import { decodeClaims } from '../storage/claims-segments.js';
+import { basesPath } from '../storage/store.js';
 import type { SignerService } from './service.js';
 
 /**
@@ -174,7 +176,12 @@ export function epochService({
         }
       };
       return {
-        call,
+        call: (bytes) =>
+          call(bytes).catch((error) => {
+            // Every such request would fail until the next start, which sets the store aside.
+            if (isMarkedDamaged(basesPath(context.directory))) context.onFailure(error);
+            throw error;
+          }),
         position: () => node.position,
         ...(node.oprf && { granted: () => node.granted }),
         settled: () => node.settled(),
