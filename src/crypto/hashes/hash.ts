@@ -62,7 +62,11 @@ export const HASH_DOMAINS = [
    * for one purpose, and a third adds OPRF outputs.
    */
   'draft-salt',
-  'claims',
+  /**
+   * Claims against a base. Three parts: the base's blinding, the root of the records and the removed numbers. Two:
+   * that digest and the base's rows in a conflict table, or the OPRF element and the digest of such a row.
+   */
+  'base-claims',
   /**
    * The value that consensus decides: draft digest, attestations and the dealers whose sharings are summed.
    */
@@ -74,8 +78,9 @@ export const HASH_DOMAINS = [
   /** A row of a result's list: the schema's digest and the decided fields. */
   'result-row',
   /**
-   * One part: a secret derived from the result's salt. Two: the salt of one leaf of the list, from
-   * that secret and an index, or the salt of the base's changes, from the result's salt and "base".
+   * Two parts: the salt of one leaf of the list, from
+   * that secret and an index, or the salt of the base's changes, from the result's salt and "base". Three: the
+   * list's secret, from the result's salt, the new base's blinding and "list".
    */
   'result-salt',
   /** A leaf of the result tree: its salt and content. */
@@ -83,6 +88,7 @@ export const HASH_DOMAINS = [
   /**
    * The secret of a base. Two parts: the digest of its changes so far, and their next bytes. Four: the epoch's salt,
    * the previous base's secret and root, and that digest. One: the secret, which gives the key of the leaves' salts.
+   * Three: the secret, the root and "blinding".
    */
   'base-secret',
   /** The row in a leaf of a base, as one part: salt, state, key digest and record. */

@@ -38,7 +38,7 @@ export const claimCount = ({ records, removed }: Claims): number => records.size
  */
 export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
   const numbers = lanesToBytes(removed, 0, removed.byteLength);
-  return hash('claims', base.blinding, recordsRoot(records.store, records.rows), numbers);
+  return hash('base-claims', base.blinding, recordsRoot(records.store, records.rows), numbers);
 }
 
 /** The digests of a base's row, which identify its key and record without revealing them. */
@@ -67,7 +67,7 @@ export function commonSetRoot(root: Uint8Array, contested: readonly RowDigests[]
   const rows = contested
     .toSorted((a, b) => a.number - b.number)
     .map(({ number, key, record }) => concatBytes(uint64(number), key, record));
-  return hash('claims', root, joinBytes(rows));
+  return hash('base-claims', root, joinBytes(rows));
 }
 
 /** Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */
@@ -93,7 +93,7 @@ export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow |
  */
 export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: BaseRow): Entry {
   const plain = entryOf(schema, bytes);
-  return oprfElement ? { ...plain, keyDigest, digest: hash('claims', oprfElement, plain.digest) } : plain;
+  return oprfElement ? { ...plain, keyDigest, digest: hash('base-claims', oprfElement, plain.digest) } : plain;
 }
 
 /**
