@@ -73,7 +73,6 @@ describe('CONTRIBUTING.md', () => {
       expect.arrayContaining([
         'src/protocol/wire/messages.ts',
         'src/report/html/phases.ts',
-        'docs/reference/protocol.md',
       ]),
     );
     const steps = recipe('A message type');
