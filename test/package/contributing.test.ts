@@ -70,10 +70,7 @@ describe('CONTRIBUTING.md', () => {
       types.every((type) => new RegExp(`['"\`]${type}['"\`]|^ *${type}:`, 'm').test(content));
     const known = whereverKnown(lists);
     expect(known).toEqual(
-      expect.arrayContaining([
-        'src/protocol/wire/messages.ts',
-        'src/report/html/phases.ts',
-      ]),
+      expect.arrayContaining(['src/protocol/wire/messages.ts', 'src/report/html/phases.ts']),
     );
     const steps = recipe('A message type');
     expect(known.filter((file) => !steps.includes(`\`${file}\``))).toEqual([]);

@@ -93,7 +93,9 @@ export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow |
  */
 export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: BaseRow): Entry {
   const plain = entryOf(schema, bytes);
-  return oprfElement ? { ...plain, keyDigest, digest: hash('base-claims', oprfElement, plain.digest) } : plain;
+  return oprfElement
+    ? { ...plain, keyDigest, digest: hash('base-claims', oprfElement, plain.digest) }
+    : plain;
 }
 
 /**

@@ -11,13 +11,15 @@ import type { Cost } from '../epochs/cost.js';
 import { CHANGES, Payments, SCHEMA, WRONG_ROWS } from './payments.js';
 import { median, processorMs, residentBytes } from './usage.js';
 
-const BANKS = ['north', 'south', 'east', 'west'];
+const NAMES = ['north', 'south', 'east', 'west'];
 const ENVIRONMENT = { ...process.env, CONCORDAT_PASSWORD: 'a password for a benchmark' };
 
 /** What a consortium runs. */
 export interface Setup {
   readonly build: Built;
   readonly records: number;
+  /** The number of banks, at most four, which is the default. */
+  readonly banks?: number;
   /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
   readonly input: 'export' | 'feed';
   /** Further members of `consortium.json`. */
@@ -32,11 +34,12 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** Four banks, each in its own process, linked by TLS on the loopback interface. */
+/** Up to four banks, each in its own process, linked by TLS on the loopback interface. */
 export class Consortium {
   readonly payments: Payments;
   readonly processes: ChildProcess[] = [];
-  readonly #logs = BANKS.map(() => '');
+  readonly #banks: readonly string[];
+  readonly #logs = NAMES.map(() => '');
   readonly #killAll = (): void => {
     for (const child of this.processes) child.kill('SIGKILL');
   };
@@ -46,12 +49,13 @@ export class Consortium {
     readonly folder: string,
     private readonly setup: Setup,
   ) {
+    this.#banks = NAMES.slice(0, setup.banks);
     this.payments = new Payments(setup.records, WRONG_ROWS);
   }
 
   /** The folder of each bank. */
   get bankFolders(): string[] {
-    return BANKS.map((bank) => join(this.folder, bank));
+    return this.#banks.map((bank) => join(this.folder, bank));
   }
 
   get #command(): string {
@@ -61,9 +65,9 @@ export class Consortium {
   /** Creates the consortium with `concordat node init`. */
   async create(): Promise<void> {
     const { input, terms } = this.setup;
-    const ports = await freePorts(2 * BANKS.length);
-    const banks = Object.fromEntries(BANKS.map((bank, index) => [bank, `127.0.0.1:${ports[index]}`]));
-    this.#httpPorts = ports.slice(BANKS.length);
+    const ports = await freePorts(2 * this.#banks.length);
+    const banks = Object.fromEntries(this.#banks.map((bank, index) => [bank, `127.0.0.1:${ports[index]}`]));
+    this.#httpPorts = ports.slice(this.#banks.length);
     mkdirSync(this.folder);
     writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(SCHEMA));
     writeFileSync(
@@ -77,19 +81,24 @@ export class Consortium {
       const args = [this.#command, 'node', 'init', 'consortium.json', ...options, ...data];
       return promisify(execFile)(process.execPath, args, { cwd: this.folder, env: ENVIRONMENT });
     };
-    await Promise.all(BANKS.map(initialise));
+    await Promise.all(this.#banks.map(initialise));
   }
 
   /** Starts all banks, and waits until they are linked. */
   async start(): Promise<void> {
     process.prependListener('exit', this.#killAll);
-    for (const index of BANKS.keys()) this.startBank(index);
-    await this.#until(() => this.#logs.every((log) => log.split('link up').length >= BANKS.length));
+    for (const index of this.#banks.keys()) this.startBank(index);
+    await this.#until(() =>
+      this.#banks.every((_, index) => {
+        const log = this.#logs[index]!;
+        return log.includes('in service') && log.split('link up').length >= this.#banks.length;
+      }),
+    );
   }
 
   startBank(index: number): void {
     const { build, input, records } = this.setup;
-    const config = `${BANKS[index]}/node.json`;
+    const config = `${this.#banks[index]}/node.json`;
     const feedBank = fileURLToPath(new URL('./feed-bank.js', import.meta.url));
     const args =
       input === 'export'
@@ -126,8 +135,8 @@ export class Consortium {
     // A bank may read its first records as soon as it starts, so the first epoch includes the start.
     const before = pids.map((pid) => (epoch === 0 ? 0 : processorMs(pid)));
     if (epoch > 0) await this.change();
-    for (const index of [0, 1]) await this.#requestEpoch(index);
-    await this.#until(() => BANKS.every((_, index) => this.result(index, epoch) !== null));
+    for (const index of this.#banks.slice(0, 2).keys()) await this.#requestEpoch(index);
+    await this.#until(() => this.#banks.every((_, index) => this.result(index, epoch) !== null));
     await this.#untilIdle(pids);
     this.#expectWhole(epoch);
     return {
@@ -138,7 +147,7 @@ export class Consortium {
 
   /** Returns a bank's `epoch.json`, `seal.json` and number of breaks, or null if it has not written them. */
   result(index: number, epoch: number) {
-    const folder = join(this.folder, BANKS[index]!, 'results', String(epoch).padStart(6, '0'));
+    const folder = join(this.folder, this.#banks[index]!, 'results', String(epoch).padStart(6, '0'));
     if (!existsSync(folder)) return null;
     const read = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'));
     const info: { state: string; written: string; scheduled: string | null } = read('epoch.json');
@@ -153,28 +162,30 @@ export class Consortium {
     await Promise.all(running.map((child) => child.kill() && once(child, 'close')));
     clearTimeout(timeout);
     process.off('exit', this.#killAll);
-    for (const [index, bank] of BANKS.entries())
+    for (const [index, bank] of this.#banks.entries())
       writeFileSync(join(this.folder, `${bank}.log`), this.#logs[index]!);
   }
 
   /** A failed or partial epoch could look cheap, so every bank's wrong rows must have been found and outvoted. */
   #expectWhole(epoch: number): void {
-    for (const index of BANKS.keys()) {
+    for (const index of this.#banks.keys()) {
       const { state, seal } = this.result(index, epoch)!;
       const { unanimous, settled } = seal.totals;
       const isWhole =
-        unanimous! + settled! === this.payments.size && settled! > (BANKS.length - 1) * WRONG_ROWS;
+        unanimous! + settled! === this.payments.size && settled! >= (this.#banks.length - 1) * WRONG_ROWS;
       if (state !== 'complete' || !isWhole)
-        throw new Error(`epoch ${epoch} is ${state} at ${BANKS[index]}, with ${JSON.stringify(seal.totals)}`);
+        throw new Error(
+          `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,
+        );
     }
   }
 
   #writeExports(): void {
-    this.payments.write(BANKS.map((bank) => join(this.folder, `${bank}.csv`)));
+    this.payments.write(this.#banks.map((bank) => join(this.folder, `${bank}.csv`)));
   }
 
   async #requestEpoch(index: number): Promise<void> {
-    const token = readFileSync(join(this.folder, BANKS[index]!, 'token'), 'utf8').trim();
+    const token = readFileSync(join(this.folder, this.#banks[index]!, 'token'), 'utf8').trim();
     const request = { method: 'POST', headers: { authorization: `Bearer ${token}`, connection: 'close' } };
     const { ok, status } = await fetch(`http://127.0.0.1:${this.#httpPorts[index]}/epochs`, request);
     if (!ok) throw new Error(`the request for an epoch was answered with ${status}`);
@@ -183,7 +194,7 @@ export class Consortium {
   async #until(isDone: () => boolean): Promise<void> {
     while (!isDone()) {
       const ended = this.processes.findIndex(({ exitCode, signalCode }) => exitCode !== null || signalCode);
-      if (ended >= 0) throw new Error(`${BANKS[ended]} has ended: ${this.#logs[ended]!.slice(-2000)}`);
+      if (ended >= 0) throw new Error(`${this.#banks[ended]} has ended: ${this.#logs[ended]!.slice(-2000)}`);
       await sleep(200);
     }
   }

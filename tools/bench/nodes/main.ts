@@ -21,6 +21,7 @@ interface Flags {
   readonly against: string;
   readonly now?: string;
   readonly records: number;
+  readonly largeBanks: number;
   readonly minutes: number;
   readonly out: string;
   readonly keep?: boolean;
@@ -36,6 +37,7 @@ const command = new Command('npm run bench -- nodes')
   )
   .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
   .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
+  .option('--large-banks <n>', 'the number of banks in the largest run: 4, or 1 to save time', Number, 4)
   .option('--minutes <n>', 'the length of the soak', Number, 30)
   .option('--out <file>', 'the file to write the sections to', RESULTS)
   .option('--keep', 'keep the folders and logs of the nodes')
@@ -120,8 +122,15 @@ async function epochsSection(): Promise<string[]> {
     input: 'export',
     terms: sharedProfile(before),
   });
-  const large = await runEpochs('large', 10, { ...shared, records: 10 * records, input: 'feed' });
-  const [next, tenfold] = [['before', was.next] as const, `${grouped(10 * records)} records`];
+  // A bank that is alone waits out some timers.
+  const isAlone = flags.largeBanks === 1;
+  const scaled = isAlone ? { ...shared, banks: 1, terms: { ...shared.terms, delta: 1000 } } : shared;
+  const small = isAlone ? await runEpochs('small', 10, { ...scaled, input: 'feed' }) : byFeed;
+  const large = await runEpochs('large', 10, { ...scaled, records: 10 * records, input: 'feed' });
+  const [next, tenfold] = [
+    ['before', was.next] as const,
+    `${grouped(10 * records)} records${isAlone ? ', one bank alone' : ''}`,
+  ];
   return [
     `Four nodes with ${grouped(records)} records each are linked by TLS on one machine. Each is wrong in ${WRONG_ROWS} rows throughout.
 Between epochs ${grouped(CHANGES)} rows change all over the table: 60% are updated, 30% appended and 10% removed. Times are a node's processor
@@ -136,8 +145,8 @@ Under \`private\`, the first epoch's OPRF elements are stand-ins, because evalua
       timeRow('next epoch, by feed', byFeed.next, next, 1 / 30),
       timeRow('the slowest of those', byFeed.slowest, next),
       timeRow('next epoch, by feed, `private`', hidden.next, next, 1 / 12),
-      timeRow(`first epoch, by feed, ${tenfold}`, large.first, ['a tenth of them', byFeed.first]),
-      timeRow(`next epoch, by feed, ${tenfold}`, large.next, ['a tenth of them', byFeed.next], 2),
+      timeRow(`first epoch, by feed, ${tenfold}`, large.first, ['a tenth of them', small.first]),
+      timeRow(`next epoch, by feed, ${tenfold}`, large.next, ['a tenth of them', small.next], 2),
       memoryRow('memory, from exports', byExport.peak, was.peak, 600e6),
       memoryRow('memory, by feed', byFeed.peak, was.peak, 600e6),
       memoryRow('memory, by feed, `private`', hidden.peak, null),
