@@ -98,7 +98,8 @@ function withChanges(scenario: Scenario, delta: number, random: Random): Scenari
   const byzantine = scenario.byzantine.map((member) => {
     // While an honest bank is down, an extra Byzantine bank must not withhold anything from the epochs.
     const added = random.pick(scenario.outages?.length ? TRANSFER_STRATEGIES.slice(0, 2) : BASE_STRATEGIES);
-    const isKept = scenario.outages?.length || random.chance(0.4);
+    // Under `private` the drawn strategies stay, because they attack the OPRF.
+    const isKept = scenario.outages?.length || random.chance(0.4) || scenario.oprf;
     return { ...member, strategies: [added, ...(isKept ? member.strategies : [])] };
   });
   const crashes = scenario.crashes.map((crash) => ({
