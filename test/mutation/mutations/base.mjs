@@ -239,8 +239,8 @@ export const base = [
     edits: [
       {
         file: 'data/base/numbered-claims.ts',
-        find: "hash('claims', base.blinding,",
-        replace: "hash('claims',",
+        find: "hash('base-claims', base.blinding,",
+        replace: "hash('base-claims',",
       },
     ],
     campaign: 'base',
