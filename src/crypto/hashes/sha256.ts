@@ -21,6 +21,21 @@ export const MAX_WRITTEN: number = 2 ** 17;
 /** Holds a message while it is hashed, and zeros at all other times. */
 const scratch = new Uint8Array(MAX_WRITTEN);
 
+/** The views of the start of {@link scratch}, by length. They save an allocation for each short message. */
+const shortViews = new Array<Uint8Array | undefined>(1024).fill(undefined);
+
+function firstBytes(length: number): Uint8Array {
+  if (length >= shortViews.length) return scratch.subarray(0, length);
+  shortViews[length] ??= scratch.subarray(0, length);
+  return shortViews[length];
+}
+
+const PAIR_LENGTH = 2 * DIGEST_LENGTH;
+/** The views of consecutive pairs of hashes from offset 1 of {@link scratch}, each with the byte before it. */
+const pairViews = Array.from({ length: 64 }, (_, i) =>
+  scratch.subarray(PAIR_LENGTH * i, PAIR_LENGTH * (i + 1) + 1),
+);
+
 const host = nodeCrypto();
 /** The native module. Null also in runtimes that imitate `node:crypto` without its one-shot `hash`. */
 const native = typeof host?.hash === 'function' ? host : null;
@@ -55,7 +70,7 @@ export function sha256(bytes: Uint8Array): Uint8Array {
  * @returns 32 bytes
  */
 export function sha256Written(length: number, write: (memory: Uint8Array, at: number) => void): Uint8Array {
-  const message = length <= MAX_WRITTEN ? scratch.subarray(0, length) : new Uint8Array(length);
+  const message = length <= MAX_WRITTEN ? firstBytes(length) : new Uint8Array(length);
   try {
     write(message, 0);
     return sha256(message);
@@ -70,14 +85,17 @@ export function sha256Written(length: number, write: (memory: Uint8Array, at: nu
  * @param out receives half as many hashes
  */
 export function sha256Pairs(hashes: Uint8Array, out: Uint8Array): void {
-  const pairLength = 2 * DIGEST_LENGTH;
-  const message = scratch.subarray(0, 1 + pairLength);
-  message[0] = 0x01;
-  for (let from = 0; from < hashes.length; from += pairLength) {
-    message.set(hashes.subarray(from, from + pairLength), 1);
-    digestInto(message, out, from / 2);
+  const runLength = PAIR_LENGTH * pairViews.length;
+  for (let from = 0; from < hashes.length; from += runLength) {
+    const run = hashes.subarray(from, from + runLength);
+    scratch.set(run, 1);
+    for (let at = 0; at < run.length; at += PAIR_LENGTH) {
+      // The prefix overwrites the last byte of the previous pair, which has been hashed.
+      scratch[at] = 0x01;
+      digestInto(pairViews[at / PAIR_LENGTH]!, out, (from + at) / 2);
+    }
   }
-  message.fill(0);
+  scratch.fill(0, 0, 1 + Math.min(hashes.length, runLength));
 }
 
 /**
@@ -85,14 +103,12 @@ export function sha256Pairs(hashes: Uint8Array, out: Uint8Array): void {
  * @param out takes the digests, 32 bytes each, in the order of the messages
  */
 export function sha256Each(count: number, write: WriteMessage, out: Uint8Array): void {
-  let message = scratch.subarray(0, 0);
   let longest = 0;
   try {
     for (let index = 0; index < count; index++) {
       const length = write(index, scratch, 0);
-      if (length !== message.length) message = scratch.subarray(0, length);
       longest = Math.max(longest, length);
-      digestInto(message, out, DIGEST_LENGTH * index);
+      digestInto(firstBytes(length), out, DIGEST_LENGTH * index);
     }
   } catch (error) {
     // After an exception it is unknown how much `write` wrote, so erase the whole buffer.
