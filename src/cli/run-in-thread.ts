@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { failureLine } from '../report/terminal/failure.js';
 import { STOP_SIGNALS, StopGate, stoppedAfterWriting } from '../system/signals.js';
 import { Thread } from '../system/thread.js';
@@ -16,10 +17,17 @@ export interface CommandThreadData {
 const TICK_MS = 1000;
 
 /**
+ * The heap size below which V8 puts off full garbage collections. `reconcile` keeps its records in buffers outside a
+ * small heap, and by default every few megabytes of them start one.
+ */
+const INITIAL_HEAP_FLAG = '--initial-old-space-size=128';
+
+/**
  * Runs a command in a worker thread, and returns its exit code. An epoch is one long computation that blocks
  * its thread, so the main thread handles signals and draws the progress line.
  */
 export async function runInThread(args: readonly string[]): Promise<number> {
+  if (args[0] === 'reconcile') setFlagsFromString(INITIAL_HEAP_FLAG);
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const workerData: CommandThreadData = {
