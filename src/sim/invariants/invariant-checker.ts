@@ -419,11 +419,12 @@ export class InvariantChecker {
     const { inputs, requests } = epoch;
     for (const fault of truth.faults) this.#alarm('result', fault);
     for (const [key, { class: keyClass, held, winner }] of truth.keys) {
+      if (keyClass !== 'settled') continue;
       const voices = held.filter(
         (own, i) => this.#honest.has(inputs[i]!) && (this.facts.schema.absence === 'vote' || own !== null),
       );
       const support = voices.filter((own) => own === winner).length;
-      if (keyClass === 'settled' && 2 * support <= voices.length)
+      if (2 * support <= voices.length)
         this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
     const distinct = new DistinctRows();

@@ -181,9 +181,9 @@ export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
 }
 
 /** Returns whether two results store the same rows in the same order. It compares the rows, and trusts no root. */
-function haveSameRows(a: Result, b: Result): boolean {
+function haveSameRows(a: Result, rowsOfA: readonly BaseRow[], b: Result): boolean {
   const others = b.base.rows()[Symbol.iterator]();
-  for (const row of a.base.rows()) {
+  for (const row of rowsOfA) {
     const other: BaseRow | undefined = others.next().value;
     if (!other || row.isSuspended !== other.isSuspended) return false;
     if (!equalBytes(row.keyDigest, other.keyDigest) || !equalBytes(row.bytes, other.bytes)) return false;
@@ -204,15 +204,16 @@ export class DistinctRows {
   readonly results: {
     readonly bank: number;
     readonly result: Result;
+    readonly stored: readonly BaseRow[];
     readonly rows: readonly OutcomeRow[];
   }[] = [];
   readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
 
   /** Returns the rows of a bank's result in key-digest order. Results with the same rows give the same list. */
   rowsOf(bank: number, result: Result): readonly OutcomeRow[] {
-    const alike = this.results.find((each) => haveSameRows(each.result, result));
+    const alike = this.results.find((each) => haveSameRows(each.result, each.stored, result));
     const rows = alike?.rows ?? sortedRows(result);
-    if (!alike) this.results.push({ bank, result, rows });
+    if (!alike) this.results.push({ bank, result, stored: [...result.base.rows()], rows });
     return rows;
   }
 
