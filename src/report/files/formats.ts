@@ -17,8 +17,8 @@ const escapeCodePoint = (character: string): string =>
 
 /** Formats one cell as {@link csvLine} does. */
 export function csvCell(cell: string): string {
-  // Nearly all cells are numbers, dates or codes.
-  if (/^[\w.:-]*$/.test(cell)) return cell;
+  // Nearly all cells need neither quotes nor escapes.
+  if (!/[",\p{Cc}]|^\s|\s$/u.test(cell)) return cell;
   const text = cell.replace(/(?![\t\r\n])\p{Cc}/gu, escapeCodePoint);
   return /[",\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

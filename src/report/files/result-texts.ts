@@ -58,11 +58,11 @@ export interface ContestedField extends Omit<FieldDecision, 'value'> {
  * Returns the decided fields of disputed keys on which some bank dissented, in the order of explain.jsonl.
  */
 export function contestedFields(schema: Schema, explanations: readonly Explanation[]): ContestedField[] {
-  return sortedExplanations(schema, explanations).flatMap((each) => {
+  const contested = explanations.filter((each) => each.class === 'disputed' && each.dissenters.length > 0);
+  return sortedExplanations(schema, contested).map((each) => {
     const { key, field, value, rule, supporters, dissenters, margin } = each;
-    if (each.class !== 'disputed' || dissenters.length === 0) return [];
     const declared = schema.fields.find(({ name }) => name === field)!;
-    return [{ key, field, value: formatValue(declared, value), rule, supporters, dissenters, margin }];
+    return { key, field, value: formatValue(declared, value), rule, supporters, dissenters, margin };
   });
 }
 

@@ -118,8 +118,8 @@ export function nameOutcome(
     tolerated: visible.tolerated ?? [],
     unopened,
     explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({
-      ...rest,
       key: keyOf(keyDigest),
+      ...rest,
     })),
   };
   if (!hasSensitive(schema)) return named;
