@@ -55,14 +55,20 @@ export function encodeBlock({ leaves, hashes }: Block): Uint8Array {
   return page;
 }
 
+/** Returns views of the leaves of a block. */
+export function leavesInBlock(page: Uint8Array): Uint8Array[] {
+  const leaves: Uint8Array[] = [];
+  for (let at = 0; at < page.length; at += SLOT_HEADER + readUint32(page, at))
+    leaves.push(page.subarray(at + SLOT_HEADER, at + SLOT_HEADER + readUint32(page, at)));
+  return leaves;
+}
+
 /** Decodes a block. The leaves are views of the page, and `hashes` has room for a full block. */
 export function decodeBlock(page: Uint8Array): Block {
-  const leaves: Uint8Array[] = [];
+  const leaves = leavesInBlock(page);
   const hashes = new Uint8Array(HASH_LENGTH * BLOCK_LEAVES);
-  for (let at = 0; at < page.length; at += SLOT_HEADER + readUint32(page, at)) {
-    copyAt(page, at + 4, hashes, HASH_LENGTH * leaves.length);
-    leaves.push(page.subarray(at + SLOT_HEADER, at + SLOT_HEADER + readUint32(page, at)));
-  }
+  for (let slot = 0, at = 0; slot < leaves.length; at += SLOT_HEADER + leaves[slot++]!.length)
+    copyAt(page, at + 4, hashes, HASH_LENGTH * slot);
   return { leaves, hashes };
 }
 

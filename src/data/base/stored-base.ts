@@ -1,4 +1,4 @@
-import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { copyBytes, equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH, layerAbove } from '../../crypto/merkle/layers.js';
 import type { WireRecordFormat } from '../oprf/wire-record.js';
@@ -9,7 +9,7 @@ import {
   BLOCK_HEIGHT,
   BLOCK_LEAVES,
   decodeBlock,
-  leafInBlock,
+  leafInBlock, leavesInBlock,
   PAGES,
   TIER_HEIGHT,
   TIER_WIDTH,
@@ -71,7 +71,7 @@ export class StoredBase implements Base {
 
   *rows(): Iterable<BaseRow> {
     for (let first = 0; first < this.summary.leaves; first += BLOCK_LEAVES) {
-      const { leaves } = decodeBlock(
+      const leaves = leavesInBlock(
         this.#versions.readUncached(this.version, PAGES.blocks + first / BLOCK_LEAVES),
       );
       for (let slot = 0; slot < leaves.length; slot++) {
@@ -119,8 +119,15 @@ export class StoredBase implements Base {
   }
 
   encodedLeaves(from: number, count: number): Uint8Array[] {
-    const length = Math.max(0, Math.min(count, this.summary.leaves - from));
-    return Array.from({ length }, (_, i) => this.#leaf(from + i).slice());
+    const end = Math.min(from + count, this.summary.leaves);
+    const leaves: Uint8Array[] = [];
+    for (let number = from; number < end; number += BLOCK_LEAVES - (number % BLOCK_LEAVES)) {
+      // The leaves are views of one copy of their block, which is much cheaper than a copy of each.
+      const page = copyBytes(this.#read(PAGES.blocks + Math.floor(number / BLOCK_LEAVES)));
+      const slot = number % BLOCK_LEAVES;
+      leaves.push(...leavesInBlock(page).slice(slot, slot + end - number));
+    }
+    return leaves;
   }
 
   *differencesFrom(earlier: Base): Iterable<RowDifference> {

@@ -180,8 +180,8 @@ function absentBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const common = sharedMembers(request, row);
   const absent = request.banks.length - row.classification.holderCount;
   return {
-    ...common,
     field: null,
+    ...common,
     about: 'existence',
     state: 'divergent',
     reason: `${absent} of ${request.banks.length} do not hold it; ${namesWithVerb(common.holders, 'holds', 'hold')} it`,
@@ -252,14 +252,16 @@ class RowComparison {
   #compareField(f: number): void {
     const { request, row, result } = this;
     const field = request.schema.fields[f]!;
-    const named = (holds: BreakSide['holds']): string[] =>
-      banksWithVersion(request, row, (version) => version !== 0 && this.#holds(f, version) === holds);
-    const report = (rest: Pick<Break, 'state' | 'reason' | 'dissenters' | 'agreed'>): void => {
-      const sides = sidesOf(request, row, (version) => this.#holds(f, version));
-      this.breaks.push({ ...this.#common, field: field.name, about: 'field', sides, ...rest });
-    };
     const unresolved =
       result.type === 'decided' ? result.decision.unresolved.find((each) => each.field === field.name) : null;
+    const held = row.column.map((version) => this.#holds(f, version));
+    if (!unresolved && !held.includes('near') && !held.includes('other')) return;
+    const named = (holds: BreakSide['holds']): string[] =>
+      request.banks.filter((_, input) => held[input] === holds);
+    const report = (rest: Pick<Break, 'state' | 'reason' | 'dissenters' | 'agreed'>): void => {
+      const sides = sidesOf(request, row, (version) => this.#holds(f, version));
+      this.breaks.push({ field: field.name, about: 'field', sides, ...this.#common, ...rest });
+    };
     if (unresolved) {
       report({ state: 'unresolved', reason: unresolved.reason, dissenters: [] });
       return;
@@ -291,8 +293,8 @@ class RowComparison {
     const isSure = isSettled && !mayAbstain(request.schema);
     if (hidden.length === 0 || (!isSettled && this.breaks.length > 0)) return;
     this.breaks.push({
-      ...this.#common,
       field: null,
+      ...this.#common,
       about: 'record',
       state: 'divergent',
       reason: isSettled
@@ -327,8 +329,8 @@ class RowComparison {
       originalOf(version) > 0 &&
       banksWithVersion(request, row, (v) => v === originalOf(version)).length > request.faults;
     this.breaks.push({
-      ...this.#common,
       field: null,
+      ...this.#common,
       about: 'record',
       state: 'divergent',
       reason: `${namesWithVerb(duplicates, 'holds', 'hold')} the same record as other banks with another OPRF output: one of the OPRF elements is false`,
@@ -348,8 +350,8 @@ class RowComparison {
     const lacking = banksWithVersion(request, row, (version) => version === 0);
     if (request.schema.absence !== 'vote' || lacking.length === 0) return;
     this.breaks.push({
-      ...this.#common,
       field: null,
+      ...this.#common,
       about: 'existence',
       state: 'divergent',
       reason: `${row.classification.holderCount} of ${request.banks.length} hold it; ${namesWithVerb(lacking, 'lacks', 'lack')} it`,

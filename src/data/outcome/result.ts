@@ -150,7 +150,8 @@ function isChange({ before, after }: RowChange): boolean {
 }
 
 function decodeRow({ format }: Base, { keyDigest, oprfElement, bytes }: BaseRow): OutcomeRow {
-  return { keyDigest, values: decodeRecord(format.schema, bytes), ...(oprfElement && { oprfElement }) };
+  const values = decodeRecord(format.schema, bytes);
+  return oprfElement ? { keyDigest, values, oprfElement } : { keyDigest, values };
 }
 
 /** The key fields of a row are always decided, and only they are read. */

@@ -152,7 +152,7 @@ export function decodeRecord(schema: Schema, bytes: Uint8Array): Value[] {
   const reader = new Reader(checkSize(bytes));
   const values = codecsOf(schema).map((cell) => cell.read(reader));
   reader.finish();
-  for (const [i, field] of schema.fields.entries()) checkValue(field, values[i]!);
+  for (let i = 0; i < values.length; i++) checkValue(schema.fields[i]!, values[i]!);
   expectInRange(schema, values);
   return values;
 }

@@ -18,8 +18,11 @@ export function normaliseText(steps: readonly NormaliseStep[], text: string): st
   return steps.length === 0 ? out : composed(out);
 }
 
-/** Characters that NFC may change. Text below U+0300 is always in NFC (UAX #15, NFC_Quick_Check). */
-const MAY_CHANGE = /[\u0300-\uffff]/;
+/**
+ * Characters that NFC may change. A text is always in NFC if it has only characters below U+0300, kana letters, unified
+ * ideographs and full-width ASCII, because they are starters with NFC_Quick_Check=Yes (UAX #15, §9).
+ */
+const MAY_CHANGE = /[\u0300-\u3040\u3097-\u30a0\u3100-\u4dff\ua000-\uff00\uff5f-\uffff]/;
 
 /** Returns a text in Unicode normalisation form C (NFC). */
 export const composed = (text: string): string => (MAY_CHANGE.test(text) ? text.normalize('NFC') : text);

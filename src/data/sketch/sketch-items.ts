@@ -66,8 +66,13 @@ export class ItemTable {
   /** Writes the bytes of the item at `position` into `memory` at offset `to`. */
   write(position: number, memory: Uint8Array, to: number): void {
     const { lanes, width } = this;
-    for (let i = 0; i < 4 * width; i++)
-      memory[to + i] = lanes[position * width + (i >>> 2)]! >>> (8 * (i & 3));
+    for (let i = 0, at = to; i < width; i++, at += 4) {
+      const lane = lanes[position * width + i]!;
+      memory[at] = lane;
+      memory[at + 1] = lane >>> 8;
+      memory[at + 2] = lane >>> 16;
+      memory[at + 3] = lane >>> 24;
+    }
   }
 
   /** Returns the slot that holds the item, or the empty slot where it would go. */

@@ -16,6 +16,11 @@ import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js'
 
 /** A pass over the items computes at least one symbol for so many of them, so that most sketches need one pass. */
 const ITEMS_PER_SYMBOL = 64;
+/**
+ * The number of items whose cursors advance in turn. Each step of one cursor waits for the square root of the step
+ * before, whereas the processor overlaps the steps of different cursors.
+ */
+const BATCH = 128;
 
 /**
  * A keyed rateless sketch of a dataset: an unbounded sequence of coded symbols. About 1.4 symbols for each
@@ -64,12 +69,30 @@ export class Sketch<Key extends ItemHasher = SketchKey> {
     const ahead = Math.min(Math.max(2 * from, Math.floor(size / ITEMS_PER_SYMBOL)), MAX_SKETCH_SYMBOLS);
     const to = Math.max(length, ahead);
     symbols.extend(to);
-    const cursor = new Cursors(1);
+    const cursors = new Cursors(BATCH);
+    const checksums = new Uint32Array(BATCH);
+    const active = new Int32Array(BATCH);
     const itemHash = new Uint32Array(HASH_LANES);
-    for (let i = 0; i < size; i++) {
-      key.hashItem(lanes, i * width, itemHash);
-      for (cursor.start(0, itemHash); cursor.next[0]! < to; cursor.advance(0))
-        if (cursor.next[0]! >= from) symbols.mix(cursor.next[0]!, lanes, i * width, itemHash[0]!, 1);
+    for (let first = 0; first < size; first += BATCH) {
+      let count = Math.min(BATCH, size - first);
+      for (let i = 0; i < count; i++) {
+        key.hashItem(lanes, (first + i) * width, itemHash);
+        cursors.start(i, itemHash);
+        checksums[i] = itemHash[0]!;
+        active[i] = i;
+      }
+      while (count > 0) {
+        let remaining = 0;
+        for (let k = 0; k < count; k++) {
+          const i = active[k]!;
+          const symbol = cursors.next[i]!;
+          if (symbol >= to) continue;
+          if (symbol >= from) symbols.mix(symbol, lanes, (first + i) * width, checksums[i]!, 1);
+          cursors.advance(i);
+          active[remaining++] = i;
+        }
+        count = remaining;
+      }
     }
     return symbols;
   }

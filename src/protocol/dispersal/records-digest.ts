@@ -99,11 +99,13 @@ export class RecordsDigest {
     for (let position = 0; position < items.size; position++)
       positions[next[bucketOf(ids.prefix(position), bits)]!++] = position;
     const digests = new Uint8Array(DIGEST * 2 ** bits);
+    let joined = new Uint8Array(0);
     for (let bucket = 0; bucket < 2 ** bits; bucket++) {
       const held = positions.subarray(starts[bucket], starts[bucket + 1]).sort((a, b) => ids.compare(a, b));
-      const joined = new Uint8Array(SKETCH_ITEM_LENGTH * held.length);
+      const length = SKETCH_ITEM_LENGTH * held.length;
+      if (length > joined.length) joined = new Uint8Array(2 * length);
       for (let i = 0; i < held.length; i++) items.table.write(held[i]!, joined, SKETCH_ITEM_LENGTH * i);
-      digests.set(hash('sketched-records', joined), DIGEST * bucket);
+      digests.set(hash('sketched-records', joined.subarray(0, length)), DIGEST * bucket);
     }
     const buckets = { positions, starts, digests };
     this.#bucketsByBits.set(bits, buckets);

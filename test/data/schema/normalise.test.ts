@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { normaliseText } from '../../../src/data/schema/normalise.js';
+import { composed, normaliseText } from '../../../src/data/schema/normalise.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 
@@ -14,6 +14,16 @@ const schemaWith = (normalise: unknown) =>
   });
 const apply = (normalise: unknown, text: string): string =>
   normaliseText(schemaWith(normalise).fields[0]!.normalise, text);
+
+it('skips NFC only for characters that it changes neither alone nor after a letter', () => {
+  const wrong: string[] = [];
+  for (let unit = 0; unit < 0x10000; unit++)
+    for (const before of ['', 'a', '\u304b', '\u30cf']) {
+      const text = before + String.fromCharCode(unit);
+      if (composed(text) !== text.normalize('NFC')) wrong.push(text);
+    }
+  expect(wrong).toEqual([]);
+});
 
 describe('a step of normalisation', () => {
   it.each<[unknown, string, string]>([
