@@ -2,6 +2,7 @@ import { hashEach } from '../../crypto/hashes/hash.js';
 import { sortByKey } from '../records/key-order.js';
 import { DIGEST } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
+import type { DigestCache } from './digest-cache.js';
 import { copyWords, DIGEST_WORDS, GrowableBuffer, type Pages, wordsOf } from './paged-records.js';
 
 /** The number of bins: one for each possible first byte of a key digest. */
@@ -46,17 +47,22 @@ export class Bins {
   readonly #starts = new Int32Array(BATCH + 1);
   readonly #keyStarts = new Int32Array(BATCH + 1);
   readonly #hashes = new Uint8Array(2 * DIGEST * BATCH);
+  /** The positions in the batch of the records whose digests the cache lacks. */
+  readonly #unknown = new Int32Array(BATCH);
   #batchSize = 0;
 
   constructor(
     private readonly schema: Schema,
     private readonly scratch: Pages,
+    private readonly cache?: DigestCache,
   ) {}
 
   /** Adds a record, copying its canonical bytes and those of its key. */
   add(record: Uint8Array, key: Uint8Array, line: number): void {
     const batch = this.#batch;
     const at = batch.allocate(4 * wordsFor(record.length)) >>> 2;
+    // The cache compares whole words, so the padding must be zeros.
+    batch.words[(batch.used >>> 2) - 1] = 0;
     batch.words[at + LINE] = line;
     batch.words[at + LENGTH] = record.length;
     batch.bytes.set(record, 4 * (at + HEAD));
@@ -95,41 +101,51 @@ export class Bins {
   }
 
   #distribute(): void {
+    this.#hashBatch();
     const batch = this.#batch;
     const starts = this.#starts;
-    const keyStarts = this.#keyStarts;
-    const keys = this.#keys.drain();
-    const writeKey = (i: number, memory: Uint8Array, at: number): number => {
-      let end = at;
-      for (let from = keyStarts[i]!; from < keyStarts[i + 1]!; from++) memory[end++] = keys[from]!;
-      return end;
-    };
-    const writeRecord = (i: number, memory: Uint8Array, at: number): number => {
-      const record = batch.record(starts[i]!);
-      memory.set(record, at);
-      return at + record.length;
-    };
-    hashEach('key', [this.schema.digest], this.#batchSize, writeKey, this.#hashes);
-    hashEach(
-      'record',
-      [this.schema.digest],
-      this.#batchSize,
-      writeRecord,
-      this.#hashes.subarray(DIGEST * BATCH),
-    );
-    const hashes = wordsOf(this.#hashes);
     for (let i = 0; i < this.#batchSize; i++) {
-      const bin = this.#bins[this.#hashes[DIGEST * i]!]!;
+      const bin = this.#bins[batch.bytes[4 * starts[i]!]!]!;
       const length = starts[i + 1]! - starts[i]!;
       const to = bin.rest.allocate(4 * length) >>> 2;
-      const { words } = bin.rest;
-      copyWords(hashes, DIGEST_WORDS * i, words, to, DIGEST_WORDS);
-      copyWords(hashes, DIGEST_WORDS * (BATCH + i), words, to + DIGEST_WORDS, DIGEST_WORDS);
-      copyWords(batch.words, starts[i]! + LINE, words, to + LINE, length - LINE);
+      copyWords(batch.words, starts[i]!, bin.rest.words, to, length);
       bin.count++;
       if (bin.rest.used >= PAGE_BYTES) bin.pages.push(this.scratch.append(bin.rest.drain()));
     }
     batch.drain();
     this.#batchSize = 0;
+  }
+
+  /** Fills in the digests of the batch's records. */
+  #hashBatch(): void {
+    const { cache, schema } = this;
+    const batch = this.#batch;
+    const starts = this.#starts;
+    const keyStarts = this.#keyStarts;
+    const keys = this.#keys.drain();
+    const unknown = this.#unknown;
+    let count = 0;
+    for (let i = 0; i < this.#batchSize; i++)
+      if (!cache?.find(batch.words, starts[i]! + LENGTH, starts[i + 1]!, starts[i]!)) unknown[count++] = i;
+    const writeKey = (k: number, memory: Uint8Array, at: number): number => {
+      const i = unknown[k]!;
+      let end = at;
+      for (let from = keyStarts[i]!; from < keyStarts[i + 1]!; from++) memory[end++] = keys[from]!;
+      return end;
+    };
+    const writeRecord = (k: number, memory: Uint8Array, at: number): number => {
+      const record = batch.record(starts[unknown[k]!]!);
+      memory.set(record, at);
+      return at + record.length;
+    };
+    hashEach('key', [schema.digest], count, writeKey, this.#hashes);
+    hashEach('record', [schema.digest], count, writeRecord, this.#hashes.subarray(DIGEST * BATCH));
+    const hashes = wordsOf(this.#hashes);
+    for (let k = 0; k < count; k++) {
+      const at = starts[unknown[k]!]!;
+      copyWords(hashes, DIGEST_WORDS * k, batch.words, at, DIGEST_WORDS);
+      copyWords(hashes, DIGEST_WORDS * (BATCH + k), batch.words, at + DIGEST_WORDS, DIGEST_WORDS);
+      cache?.add(batch.words, at + LENGTH, starts[unknown[k]! + 1]!, at);
+    }
   }
 }

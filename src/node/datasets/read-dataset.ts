@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { DigestCache } from '../../data/paged/digest-cache.js';
 import { RecordSorter } from '../../data/paged/record-sorter.js';
 import { type Dataset, throwDuplicateKey } from '../../data/records/dataset.js';
 import { decodeRecord, formatKey, writeKey, writeRecord } from '../../data/records/record.js';
@@ -44,7 +45,7 @@ export const scratchPages = ({ folder = tmpdir(), memoryBytes = 2 ** 26 }: Scrat
 export async function readDataset(
   schema: Schema,
   source: Source,
-  options: ScratchOptions & { readonly skipBadRows?: boolean } = {},
+  options: ScratchOptions & { readonly skipBadRows?: boolean; readonly cache?: DigestCache | undefined } = {},
 ): Promise<ReadTable> {
   try {
     return await withSorter(schema, options, async (sorter) => {
@@ -82,13 +83,13 @@ export function loadDataset(
 
 async function withSorter<T>(
   schema: Schema,
-  options: ScratchOptions,
+  options: ScratchOptions & { readonly cache?: DigestCache | undefined },
   fill: (sorter: RecordSorter) => Promise<T>,
 ): Promise<T> {
   const pages = scratchPages(options);
   const scratch = scratchPages(options);
   try {
-    return await fill(new RecordSorter(schema, { pages, scratch }));
+    return await fill(new RecordSorter(schema, { pages, scratch, cache: options.cache }));
   } catch (cause) {
     pages.close();
     if (!(cause instanceof StorageFault)) throw cause;

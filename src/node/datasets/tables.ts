@@ -1,5 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { DigestCache } from '../../data/paged/digest-cache.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
@@ -29,8 +30,9 @@ export function readTableFiles(
   scratch: ScratchOptions = {},
   shortcut = (_file: TableFile, readWhole: () => Promise<ReadTable>) => readWhole(),
 ): Promise<TableReadResult[]> {
+  const options = { ...scratch, skipBadRows: true, cache: files.length > 1 ? new DigestCache() : undefined };
   const readWhole = async ({ file, dialect }: TableFile) =>
-    readDataset(schema, await openSource(file, { dialect, schema }), { ...scratch, skipBadRows: true });
+    readDataset(schema, await openSource(file, { dialect, schema }), options);
   return readEach(files, onProgress, (file) => shortcut(file, () => readWhole(file)));
 }
 

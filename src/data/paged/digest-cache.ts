@@ -1,0 +1,58 @@
+import { copyWords, DIGEST_WORDS } from './paged-records.js';
+
+/** The number of 32-bit words before an entry's record, which hold the key digest and the record digest. */
+const DIGESTS = 2 * DIGEST_WORDS;
+
+/**
+ * Remembers the digests of records of one schema, so that several copies of a table hash each record once. A record
+ * is compared in full, so a collision in the index costs a hash and never gives a wrong digest. Once the cache is
+ * full, it takes no more records.
+ *
+ * A record is given as its length in bytes, followed by its bytes in whole words that are padded with zeros.
+ */
+export class DigestCache {
+  readonly #entries: Int32Array;
+  /** The offset of the last entry that had each value of a cheap hash, or 0 for none. */
+  readonly #slots: Int32Array;
+  #used = 1;
+
+  /** @param bytes the capacity, a power of two; the index takes an eighth as much again */
+  constructor(bytes = 2 ** 26) {
+    this.#entries = new Int32Array(bytes / 4);
+    this.#slots = new Int32Array(bytes / 32);
+  }
+
+  /**
+   * Looks up the record that takes the words from `from` to `end`. If it is known, its key digest and record digest are
+   * copied into the same array at `to`.
+   */
+  find(words: Int32Array, from: number, end: number, to: number): boolean {
+    const entries = this.#entries;
+    const entry = this.#slots[this.#slotOf(words, from, end)]!;
+    if (entry === 0) return false;
+    for (let at = from, known = entry + DIGESTS; at < end; at++, known++)
+      if (words[at] !== entries[known]) return false;
+    copyWords(entries, entry, words, to, DIGESTS);
+    return true;
+  }
+
+  /** Adds the record that takes the words from `from` to `end`, with the two digests at `digests`. */
+  add(words: Int32Array, from: number, end: number, digests: number): void {
+    const entry = this.#used;
+    if (entry + DIGESTS + end - from > this.#entries.length) return;
+    copyWords(words, digests, this.#entries, entry, DIGESTS);
+    copyWords(words, from, this.#entries, entry + DIGESTS, end - from);
+    this.#slots[this.#slotOf(words, from, end)] = entry;
+    this.#used += DIGESTS + end - from;
+  }
+
+  #slotOf(words: Int32Array, from: number, end: number): number {
+    let mixed = 0;
+    for (let at = from; at < end; at++) {
+      mixed = Math.imul(mixed ^ words[at]!, 0x9e3779b1);
+      mixed ^= mixed >>> 15;
+    }
+    // The high bits of a product depend on all bits of its factors.
+    return Math.imul(mixed, 0x85ebca6b) >>> (Math.clz32(this.#slots.length) + 1);
+  }
+}
