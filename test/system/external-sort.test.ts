@@ -9,12 +9,17 @@ function useTemporaryFolder(path: string): void {
   onTestFinished(() => void vi.unstubAllEnvs());
 }
 
+const keyed = (texts: readonly string[]) => texts.map((text) => ({ key: text, text }));
+
 describe('sortTexts', () => {
   it('sorts as an array does, whatever the length of a run', () => {
-    const texts = fc.array(fc.string({ unit: 'binary', maxLength: 3 }), { size: 'medium' });
+    const text = fc.string({ unit: 'binary', minLength: 1, maxLength: 3 });
+    const key = fc.oneof(text, fc.constantFrom('', '\n', '\0', '\ud800'));
+    const texts = fc.uniqueArray(fc.record({ key, text }), { selector: (each) => each.key, size: 'medium' });
     fc.assert(
-      fc.property(texts, fc.integer({ min: 1, max: 100 }), (each, runLength) => {
-        expect([...sortTexts(each, runLength)]).toEqual(each.toSorted());
+      fc.property(texts, fc.integer({ min: 1, max: 100 }), (each, runBytes) => {
+        const sorted = each.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+        expect([...sortTexts(each, runBytes)]).toEqual(sorted.map((one) => one.text));
       }),
     );
   });
@@ -24,15 +29,19 @@ describe('sortTexts', () => {
     onTestFinished(() => folder.remove());
     useTemporaryFolder(folder.path);
     const texts = Array.from({ length: 5000 }, (_, i) => String((i * 7919) % 4001));
-    const sorted = sortTexts(texts, 3000);
+    const sorted = sortTexts(keyed(texts), 3000);
     const first = sorted.next().value;
     expect(readdirSync(folder.path)).toEqual([]);
     expect([first, ...sorted]).toEqual(texts.toSorted());
   });
 
+  it('yields an empty text at once', () => {
+    expect([...sortTexts(keyed(['b', 'a', '']))]).toEqual(['', 'a', 'b']);
+  });
+
   it('needs the temporary folder only beyond one run, and names it if that fails', () => {
     useTemporaryFolder('/no/such/folder');
-    expect([...sortTexts(['b', 'a'], 3)]).toEqual(['a', 'b']);
-    expect(() => [...sortTexts(['b', 'a'], 1)]).toThrow(/folder.*no such file or directory/);
+    expect([...sortTexts(keyed(['b', 'a']), 3)]).toEqual(['a', 'b']);
+    expect(() => [...sortTexts(keyed(['b', 'a']), 1)]).toThrow(/folder.*no such file or directory/);
   });
 });

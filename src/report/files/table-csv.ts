@@ -2,7 +2,7 @@
 // can be larger than the heap.
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { sortTexts } from '../../system/external-sort.js';
+import { type KeyedText, sortTexts } from '../../system/external-sort.js';
 import { csvCell, csvLine, neutralise } from './formats.js';
 import type { CellStyle } from './result-texts.js';
 
@@ -28,16 +28,16 @@ const VERBATIM: CellStyle = { isNeutral: false };
  * @throws `OUTPUT_FAILED` if a large table cannot be sorted in the temporary folder
  */
 export function* reconciledCsv(schema: Schema, rows: Iterable<Row>, style = VERBATIM): Generator<string> {
-  function* keyedLines(): Generator<string> {
+  function* keyedLines(): Generator<KeyedText> {
     let count = 0;
     for (const row of rows) {
-      yield sortKey(schema, row) + lineOf(schema, row, style);
+      yield { key: sortKey(schema, row), text: lineOf(schema, row, style) };
       // An empty piece passes the sort at once, so that a node that serves the table can pause.
-      if (++count % 4096 === 0) yield '';
+      if (++count % 4096 === 0) yield { key: '', text: '' };
     }
   }
   yield csvLine(schema.fields.map(({ name }) => name));
-  yield* inKeyOrder(keyedLines());
+  yield* sortTexts(keyedLines());
 }
 
 /**
@@ -52,17 +52,17 @@ export function* changesCsv(
   changes: Iterable<RowChange>,
   style = VERBATIM,
 ): Generator<string> {
-  function* keyedLines(): Generator<string> {
+  function* keyedLines(): Generator<KeyedText> {
     for (const { before, after } of changes) {
       const earlier = before && lineOf(schema, before, style);
       const later = after && lineOf(schema, after, style);
       if (earlier === later) continue;
       const change = before === null ? 'added' : after === null ? 'removed' : 'changed';
-      yield `${sortKey(schema, (after ?? before)!)}${change},${later ?? earlier}`;
+      yield { key: sortKey(schema, (after ?? before)!), text: `${change},${later ?? earlier}` };
     }
   }
   yield csvLine(['change', ...schema.fields.map(({ name }) => name)]);
-  yield* inKeyOrder(keyedLines());
+  yield* sortTexts(keyedLines());
 }
 
 function lineOf({ fields }: Schema, { values }: Row, { isNeutral }: CellStyle): string {
@@ -75,19 +75,13 @@ function lineOf({ fields }: Schema, { values }: Row, { isNeutral }: CellStyle): 
   return `${cells.join(',')}\n`;
 }
 
-/** Ends each part of a sort key. A line never contains it, because `csvCell` escapes control characters. */
+/** Ends each part of a sort key. */
 const END = '\0';
-
-/** Sorts lines that each follow their {@link sortKey}, and removes the keys. */
-function* inKeyOrder(keyedLines: Iterable<string>): Generator<string> {
-  for (const text of sortTexts(keyedLines)) yield text.slice(text.lastIndexOf(END) + 1);
-}
 
 /** Returns a text that sorts as the row's key fields do under `compareValues`. No such text is a prefix of another. */
 function sortKey({ keyIndexes }: Schema, { values }: Row): string {
-  let key = '';
-  for (const f of keyIndexes) key += sortableText(values[f] ?? null) + END;
-  return key;
+  // Unlike `+`, `join` makes a flat string, which is smaller and compares faster.
+  return [...keyIndexes.map((f) => sortableText(values[f] ?? null)), ''].join(END);
 }
 
 /**
