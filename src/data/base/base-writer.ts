@@ -1,11 +1,12 @@
 import { chacha20 } from '@noble/ciphers/chacha.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { HASH_LENGTH, rootOfLeaves } from '../../crypto/merkle/layers.js';
+import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { HASH_LENGTH, layerAbove, rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { WireRecordFormat } from '../oprf/wire-record.js';
 import { FIGURES, statisticsFields, statisticsUpdater } from '../records/statistics.js';
 import { bucketsFor, DigestIndexWriter, floorLeaf } from './digest-index.js';
 import {
   type BaseState,
+  BLOCK_HEIGHT,
   BLOCK_LEAVES,
   type Block,
   decodeBlock,
@@ -191,33 +192,33 @@ export class BaseWriter {
   }
 
   #flushBlocks(): void {
-    for (const [index, block] of this.#blocks) {
-      if (block.changed === 0) continue;
-      this.#hashChanged(index * BLOCK_LEAVES, block);
+    const changed = [...this.#blocks].filter(([, block]) => block.changed !== 0);
+    this.#hashChanged(changed);
+    const roots = blockRoots(changed.map(([, block]) => block));
+    for (const [i, [index, block]] of changed.entries()) {
       this.versions.write(this.version, PAGES.blocks + index, encodeBlock(block));
-      this.#setNode(0, index, rootOfLeaves(block.hashes.subarray(0, HASH_LENGTH * block.leaves.length)));
+      this.#setNode(0, index, digestAt(roots, HASH_LENGTH * i));
     }
     this.#blocks.clear();
   }
 
-  #hashChanged(first: number, block: OpenBlock): void {
-    const slots = [...block.leaves.keys()].filter((slot) => (block.changed & (1 << slot)) !== 0);
-    const leaves = slots.map((slot) => block.leaves[slot]!);
-    if (this.saltKey) {
-      const stream = new Uint8Array(SALTS * (slots.at(-1)! - slots[0]! + 1));
-      chacha20(this.saltKey, NONCE, stream, stream, first + slots[0]!);
-      for (const [i, leaf] of leaves.entries()) {
-        const at = SALTS * (slots[i]! - slots[0]!);
-        leaf.set(stream.subarray(at, at + SALTS), AT.rowSalt);
+  /** Salts and hashes the changed leaves of these blocks. One batch for all saves the allocations for each block. */
+  #hashChanged(blocks: readonly [index: number, block: OpenBlock][]): void {
+    const numbers: number[] = [];
+    const leaves: Uint8Array[] = [];
+    for (const [index, block] of blocks) {
+      for (let slot = 0; slot < block.leaves.length; slot++) {
+        if ((block.changed & (1 << slot)) === 0) continue;
+        numbers.push(index * BLOCK_LEAVES + slot);
+        leaves.push(block.leaves[slot]!);
       }
     }
-    const hashes = hashLeaves(
-      this.format,
-      slots.map((slot) => first + slot),
-      leaves,
-    );
-    for (const [i, slot] of slots.entries())
-      copyAt(hashes, HASH_LENGTH * i, block.hashes, HASH_LENGTH * slot);
+    if (this.saltKey) saltLeaves(this.saltKey, numbers, leaves);
+    const hashes = hashLeaves(this.format, numbers, leaves);
+    for (const [i, number] of numbers.entries()) {
+      const block = this.#blocks.get(Math.floor(number / BLOCK_LEAVES))!;
+      copyAt(hashes, HASH_LENGTH * i, block.hashes, HASH_LENGTH * (number % BLOCK_LEAVES));
+    }
   }
 
   #setNode(tier: number, node: number, hash: Uint8Array): void {
@@ -246,4 +247,29 @@ export class BaseWriter {
     }
     return root!;
   }
+}
+
+/** Gives each leaf the block of the key stream that has its number. Consecutive leaves share one call of the cipher. */
+function saltLeaves(key: Uint8Array, numbers: readonly number[], leaves: readonly Uint8Array[]): void {
+  const stream = new Uint8Array(SALTS * leaves.length);
+  for (let from = 0, to = 1; from < leaves.length; from = to++) {
+    while (to < leaves.length && numbers[to] === numbers[to - 1]! + 1) to++;
+    const run = stream.subarray(SALTS * from, SALTS * to);
+    chacha20(key, NONCE, run, run, numbers[from]!);
+  }
+  for (const [i, leaf] of leaves.entries()) {
+    copyAt(stream, SALTS * i, leaf, AT.rowSalt);
+    copyAt(stream, SALTS * i + HASH_LENGTH, leaf, AT.gapSalt);
+  }
+}
+
+/** Returns the concatenated roots of blocks. They are hashed side by side, and a partial block is then corrected. */
+function blockRoots(blocks: readonly Block[]): Uint8Array {
+  let roots = joinBytes(blocks.map(({ hashes }) => hashes));
+  for (let height = 0; height < BLOCK_HEIGHT; height++) roots = layerAbove(roots);
+  for (const [i, { leaves, hashes }] of blocks.entries()) {
+    if (leaves.length === BLOCK_LEAVES) continue;
+    roots.set(rootOfLeaves(hashes.subarray(0, HASH_LENGTH * leaves.length)), HASH_LENGTH * i);
+  }
+  return roots;
 }
