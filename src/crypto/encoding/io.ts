@@ -48,6 +48,9 @@ function copyOf(bytes: Uint8Array, from: number, length: number): Uint8Array {
   return out;
 }
 
+/** The length in bytes up to which a loop decodes ASCII faster than a call of `TextDecoder` does. */
+const MAX_LOOP_TEXT = 128;
+
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Decodes ASCII text. Returns null if a byte is not ASCII. */
@@ -279,7 +282,7 @@ export class Reader {
    */
   text(length: number, what: string): string | null {
     const from = this.#advance(length, what);
-    const ascii = length <= MAX_LOOP_BYTES ? asciiOf(this.#bytes, from, length) : null;
+    const ascii = length <= MAX_LOOP_TEXT ? asciiOf(this.#bytes, from, length) : null;
     try {
       return ascii ?? strictDecoder.decode(copyOf(this.#bytes, from, length));
     } catch {

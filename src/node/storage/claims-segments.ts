@@ -31,10 +31,16 @@ export const asClaims = (records: Dataset | Claims, { empty }: BaseStore): Claim
 /** Yields the segments of claims. A record with OPRF outputs is followed by its two elements. */
 export function* encodeClaims({ base, records, removed }: Claims): Iterable<Uint8Array> {
   yield encode(headerCodec, { base: base.summary.root, records: records.size, removed: [...removed] });
+  const { store } = records;
+  // The records of a segment are views of one buffer, because allocating each takes longer than encoding it.
+  const buffer = new Uint8Array(SEGMENT_BYTES + MAX_WIRE_RECORD_BYTES);
   let segment: Uint8Array[] = [];
   let size = 0;
   for (const row of records.rows) {
-    const record = wireRecordAt(records, row);
+    const elements = store.oprfElements?.(row);
+    const end = store.write(row, buffer, size);
+    if (elements) buffer.set(elements, end);
+    const record = buffer.subarray(size, end + (elements?.length ?? 0));
     segment.push(record);
     size += record.length + 1;
     if (size < SEGMENT_BYTES) continue;
@@ -43,11 +49,6 @@ export function* encodeClaims({ base, records, removed }: Claims): Iterable<Uint
     size = 0;
   }
   if (segment.length > 0) yield encode(recordsCodec, segment);
-}
-
-function wireRecordAt({ store }: Dataset, row: number): Uint8Array {
-  const elements = store.oprfElements?.(row);
-  return elements ? Buffer.concat([store.bytes(row), elements]) : store.bytes(row);
 }
 
 /** Rebuilds claims from untrusted segments. */

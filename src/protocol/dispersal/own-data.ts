@@ -23,6 +23,7 @@ import {
   tableStatistics,
 } from '../../data/base/numbered-claims.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
+import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { copyDigest } from '../../data/records/records-root.js';
 import { statisticsToScalars } from '../../data/records/statistics.js';
@@ -160,8 +161,9 @@ export class OwnData implements Erasable {
   /** Returns the length in bytes of the longest record, in canonical form, of the base and the claims. */
   longestRecord(): number {
     const { store, rows } = this.claims.records;
+    const buffer = new Uint8Array(MAX_RECORD_BYTES);
     this.#longestRecord ??= rows.reduce(
-      (longest, row) => Math.max(longest, store.bytes(row).length),
+      (longest, row) => Math.max(longest, store.write(row, buffer, 0)),
       this.base.longestRecord,
     );
     return this.#longestRecord;
