@@ -71,49 +71,51 @@ export interface RowDifference {
  * synchronous. A failure of the storage is never a `ConcordatError`, which a bank would take for a peer's fault.
  */
 export interface Base {
+  /** @internal The schema of the rows, and whether they have OPRF elements. */
   readonly format: WireRecordFormat;
+  /** The root and the size, as the seal states them. */
   readonly summary: BaseSummary;
   /**
-   * A value of 32 bytes that identifies the base like its root, but that only its holders know. Digests of an epoch's
+   * @internal A value of 32 bytes that identifies the base like its root, but that only its holders know. Digests of an epoch's
    * few changes include it, so that testing a guess needs the whole table, even if the epoch's salt has leaked.
    */
   readonly blinding: Uint8Array;
-  /** The `columnStatistics` of all rows, including the suspended ones. */
+  /** @internal The `columnStatistics` of all rows, including the suspended ones. */
   readonly statistics: readonly bigint[];
-  /** The length in bytes of the longest record, or 0 if there is none. */
+  /** @internal The length in bytes of the longest record, or 0 if there is none. */
   readonly longestRecord: number;
-  /** The numbers of the suspended rows, ascending. */
+  /** @internal The numbers of the suspended rows, ascending. */
   readonly suspended: readonly number[];
-  /** Returns the row with this number, or null for the sentinel, a tombstone or a number beyond the tree. */
+  /** @internal Returns the row with this number, or null for the sentinel, a tombstone or a number beyond the tree. */
   row(number: number): BaseRow | null;
-  /** Returns the row of a key, given the plain digest of that key under either profile. */
+  /** @internal Returns the row of a key, given the plain digest of that key under either profile. */
   find(plainKeyDigest: Uint8Array): BaseRow | null;
-  /** Returns the row with this `keyDigest`, which under the `private` profile is an OPRF output. */
+  /** @internal Returns the row with this `keyDigest`, which under the `private` profile is an OPRF output. */
   findByDigest(keyDigest: Uint8Array): BaseRow | null;
-  /** Returns the proof that a row is in this base, or null if the number names no row or a suspended one. */
+  /** @internal Returns the proof that a row is in this base, or null if the number names no row or a suspended one. */
   openRow(number: number): RowOpening | null;
-  /** Returns the proof that no row has this `keyDigest`, or null if one has, even a suspended one. */
+  /** @internal Returns the proof that no row has this `keyDigest`, or null if one has, even a suspended one. */
   openGap(keyDigest: Uint8Array): GapOpening | null;
   /**
-   * Returns the concatenated hashes of up to `count` subtrees of one height (0 to 32), starting at index `from`.
+   * @internal Returns the concatenated hashes of up to `count` subtrees of one height (0 to 32), starting at index `from`.
    * Subtree i covers those of the leaves from i·2^height to (i + 1)·2^height − 1 that exist. Subtrees without
    * leaves are left out. `rootOfLeaves` of the subtrees under a node gives that node's hash.
    */
   subtreeHashes(height: number, from: number, count: number): Uint8Array;
   /**
-   * Returns up to `count` encoded leaves, starting at number `from`, for another bank's {@link BaseReceiver}. They
+   * @internal Returns up to `count` encoded leaves, starting at number `from`, for another bank's {@link BaseReceiver}. They
    * contain records and salts, and leaf 0 contains the base's secret. `hashEncodedLeaves` gives their hashes.
    */
   encodedLeaves(from: number, count: number): Uint8Array[];
-  /** Yields all rows in order of their numbers, reading the storage sequentially. */
+  /** @internal Yields all rows in order of their numbers, reading the storage sequentially. */
   rows(): Iterable<BaseRow>;
   /**
-   * Yields the keys whose record or suspension differs from another base's, in no particular order. If both bases
+   * @internal Yields the keys whose record or suspension differs from another base's, in no particular order. If both bases
    * descend from one table, the time is proportional to the changes between them.
    */
   differencesFrom(earlier: Base): Iterable<RowDifference>;
   /**
-   * Returns the base that these changes make of this one. It is in the same store, durably, when the call returns.
+   * @internal Returns the base that these changes make of this one. It is in the same store, durably, when the call returns.
    * Applying the same changes again returns the same base.
    */
   apply(changes: ChangeSet): Base;
@@ -135,14 +137,14 @@ export interface BaseReceiver {
 
 /** The bases that a bank holds under one manifest, in memory or on disk. */
 export interface BaseStore {
-  /** The base without rows. */
+  /** @internal The base without rows. */
   readonly empty: Base;
-  /** The base that was stored last, or the empty one. It is the best start for receiving another. */
+  /** @internal The base that was stored last, or the empty one. It is the best start for receiving another. */
   readonly latest: Base;
   /** Returns the base with this root, or null if the store lacks it. */
   get(root: Uint8Array): Base | null;
   /**
-   * Begins to receive the base with this summary. `startingFrom` is a base of this store, possibly the empty one,
+   * @internal Begins to receive the base with this summary. `startingFrom` is a base of this store, possibly the empty one,
    * and must not be pruned meanwhile. A store has one receiver at a time, so this call ends any earlier one.
    */
   receive(summary: BaseSummary, startingFrom: Base): BaseReceiver;

@@ -17,10 +17,11 @@ import type { Base, BaseRow } from './base.js';
  * record, or lacks the key if the base does. Against the empty base, the claims are all of the bank's records.
  */
 export interface Claims {
+  /** The base that the claims are against. */
   readonly base: Base;
-  /** The records whose key the base lacks or has with another record. They may have OPRF outputs. */
+  /** @internal The records whose key the base lacks or has with another record. They may have OPRF outputs. */
   readonly records: Dataset;
-  /** The numbers of the base's rows whose key the bank lacks, ascending. */
+  /** @internal The numbers of the base's rows whose key the bank lacks, ascending. */
   readonly removed: Uint32Array;
 }
 

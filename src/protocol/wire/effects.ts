@@ -33,8 +33,18 @@ export type Input =
    * base, it keeps the latest dataset and starts when the base has arrived.
    */
   | ((
-      | { readonly dataset: Dataset; readonly claims?: undefined }
-      | { readonly claims: Claims; readonly dataset?: undefined }
+      | {
+          /** All of the bank's records. */
+          readonly dataset: Dataset;
+          /** Not given with a dataset. */
+          readonly claims?: undefined;
+        }
+      | {
+          /** The bank's differences from its base, as `concordat/node` computes them. */
+          readonly claims: Claims;
+          /** Not given with claims. */
+          readonly dataset?: undefined;
+        }
     ) & {
       readonly type: 'start';
       /**
@@ -49,8 +59,8 @@ export type Input =
       readonly overrideSets?: readonly OverrideSet[] | undefined;
     })
   /**
-   * The answer to a `records-request` output, with the `dataset` or the `claims`. If the records are lost, it has neither, and the bank may end
-   * the epoch without a result.
+   * The answer to a `records-request` output, with the `dataset` or the `claims`. If the records are lost, it has
+   * neither, and the bank may end the epoch without a result.
    */
   | {
       readonly type: 'stored-records';
