@@ -386,6 +386,63 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: { 'test/protocol/dispersal/slice-reconstructor.test.ts': ['are passed over'] },
       mutations: ['sum-unchecked'],
     },
+    {
+      rule: 'A commitment names the base that the previous seal prescribes.',
+      attack: 'A bank is counted for rows that it never compared.',
+      code: { 'src/protocol/proposal/commitment.ts': [], 'src/protocol/seal/sealed-epoch.ts': ['baseAfter'] },
+      tests: {
+        'test/protocol/incremental-epochs.test.ts': ['if its commitment names another base'],
+        'test/model/base.test.ts': [],
+      },
+      mutations: [
+        'commitment-to-other-base',
+        'claims-against-other-base',
+        'base-kept-under-abstain',
+        'base-never-reset',
+      ],
+    },
+    {
+      rule: "A bank's claims are all its differences from the base, also after a seal and behind a feed.",
+      attack: 'A silent or outvoted bank votes for the base.',
+      code: {
+        'src/data/base/claims.ts': ['claimsOf', 'rebase'],
+        'src/node/feeds/fed-table.ts': ['FedTable'],
+      },
+      tests: { 'test/protocol/incremental-histories.test.ts': [], 'test/node/feeds/fed-table.test.ts': [] },
+      mutations: [
+        'removals-not-claimed',
+        'rebase-adopts-changes',
+        'rebase-adopts-new-rows',
+        'watermark-not-awaited',
+        'changes-beyond-cut-off',
+      ],
+    },
+    {
+      rule: "A claim names a live row of the base, and opens to another record with that row's key.",
+      attack: 'A record enters the table under another key, or twice.',
+      code: { 'src/data/base/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
+      tests: { 'test/protocol/incremental-epochs.test.ts': ['take no key of the base for a new one'] },
+      mutations: [
+        'dead-row-in-sketch',
+        'dead-row-in-inclusion-request',
+        'other-key-on-row',
+        'base-record-as-new-version',
+        'base-key-as-new-key',
+      ],
+    },
+    {
+      rule: 'A row that an epoch does not decide is suspended in its leaf.',
+      attack: 'A stale row gets a receipt.',
+      code: { 'src/data/outcome/next-base.ts': ['BaseChanges'], 'src/data/base/opening.ts': ['opensRow'] },
+      tests: { 'test/protocol/seal/receipts/history.test.ts': [] },
+      mutations: [
+        'undecided-row-not-suspended',
+        'override-enters-base',
+        'suspension-not-hashed',
+        'undecided-without-gap',
+        'base-not-in-result-root',
+      ],
+    },
   ],
   Confidentiality: [
     {
@@ -894,6 +951,21 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
       },
       mutations: ['collector-not-followed'],
+    },
+    {
+      rule: 'An executor stores the new base before it signs, and verifies every part that it fetches.',
+      attack: 'Too few honest banks have the base of the next epoch.',
+      code: {
+        'src/protocol/finalize/seal-builder.ts': ['SealBuilder'],
+        'src/protocol/sync/base-fetcher.ts': ['BaseFetcher'],
+      },
+      tests: { 'test/protocol/sync/base-fetcher.test.ts': [], 'test/model/base.test.ts': [] },
+      mutations: [
+        'signs-without-base',
+        'base-never-fetched',
+        'base-parts-unverified',
+        'base-peer-never-late',
+      ],
     },
   ],
 };
