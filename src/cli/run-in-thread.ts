@@ -16,18 +16,22 @@ export interface CommandThreadData {
 /** The interval at which the elapsed time in the progress line is updated. */
 const TICK_MS = 1000;
 
-/**
- * The heap size below which V8 puts off full garbage collections. `reconcile` keeps its records in buffers outside a
- * small heap, and by default every few megabytes of them start one.
- */
-const INITIAL_HEAP_FLAG = '--initial-old-space-size=128';
+/** V8's settings for `reconcile`. They affect only its cost. */
+const RECONCILE_FLAGS = [
+  // The records are in buffers outside a small heap, and by default every few megabytes start a full collection.
+  '--initial-old-space-size=128',
+  // If one batch of short-lived objects survives a collection, V8 would allocate all later ones in the old space.
+  '--no-allocation-site-pretenuring',
+  // Hundreds of functions run for a short time each, so the default inlining costs more to compile than it saves.
+  '--max-inlined-bytecode-size-cumulative=200',
+];
 
 /**
  * Runs a command in a worker thread, and returns its exit code. An epoch is one long computation that blocks
  * its thread, so the main thread handles signals and draws the progress line.
  */
 export async function runInThread(args: readonly string[]): Promise<number> {
-  if (args[0] === 'reconcile') setFlagsFromString(INITIAL_HEAP_FLAG);
+  if (args[0] === 'reconcile') for (const flag of RECONCILE_FLAGS) setFlagsFromString(flag);
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const workerData: CommandThreadData = {
