@@ -5,7 +5,7 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { countRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
-import { epochFolder } from '../../node/ledger/files.js';
+import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { readConfig } from '../../node/service/config.js';
 import {
   configurationAt,
@@ -23,7 +23,7 @@ import { asVerification } from '../../report/text/not-verified.js';
 import { counted } from '../../report/text/numbers.js';
 import { inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { writeDirectory } from '../../system/output.js';
+import { expectNoInput, writeDirectory } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
 import { printLines } from '../output.js';
 
@@ -56,6 +56,11 @@ async function exportTable(flags: ExportFlags): Promise<void> {
   const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
   const { manifest } = configurationAt(latestConfiguration(genesis, config.successors, suite), epoch);
   const folder = epochFolder(config.results, epoch);
+  if (!existsSync(folder))
+    inputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);
+  // An export has a seal and a manifest, which must not replace those of the node.
+  const seals = epochFolders(config.results).map((each) => join(each, 'seal.json'));
+  expectNoInput(flags.out, ['seal.json', 'manifest.json'], [config.manifest, ...seals]);
   const sealFile = join(folder, 'seal.json');
   const document = readJson(sealFile);
   const seal = asVerification(sealFile, () => readSeal(document, manifest));

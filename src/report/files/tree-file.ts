@@ -7,7 +7,7 @@
  * codec. The first frame is the header, and each further one has the next {@link FRAME_LEAVES} leaves.
  */
 
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import {
@@ -39,7 +39,7 @@ import type { FileContent } from '../../system/output.js';
 import { asVerification } from '../text/not-verified.js';
 import { jsonText } from './formats.js';
 import type { CellStyle } from './result-texts.js';
-import { reconciledCsv, TABLE_FILE } from './table-csv.js';
+import { CHANGES_FILE, reconciledCsv, TABLE_FILE } from './table-csv.js';
 
 /** The names of the files that accompany reconciled.csv. */
 export const TREE_FILE = 'tree.bin';
@@ -157,6 +157,8 @@ export function verifySealedTable(
   file: string,
   treeFile = join(dirname(file), TREE_FILE),
 ): { file: string; rows: number; undecidedKeys: number } {
+  if (basename(file) === CHANGES_FILE)
+    inputError(file, 'only a whole table can be verified; `concordat export` writes it');
   return InputFile.use(file, (table) =>
     InputFile.use(treeFile, (input) => {
       const tree = new TreeReader(format, seal, input);

@@ -247,7 +247,10 @@ it.each(['keystores', 'signers'])(
     );
     expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
     expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
-    const exported = await concordat(world.path, 'export', '--config', 'd/node.json', '--out', 'table');
+    const exportTo = (out: string) =>
+      concordat(world.path, 'export', '--config', 'd/node.json', '--out', out);
+    expect((await exportTo('d/results/000000')).stderr).toContain('would be overwritten');
+    const exported = await exportTo('table');
     expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
     expect((await run('verify table/seal.json --result table/reconciled.csv')).stdout).toMatch(
       /Overrides +1 in version 1/,

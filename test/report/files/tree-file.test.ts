@@ -51,6 +51,11 @@ describe('the files of a whole table', () => {
     expect(countRows(readTree(format, seal, tree, store))).toBe(4096);
   });
 
+  it('are not replaced by changes.csv, whose reader is sent to the export', () => {
+    const seal = write(outcomesOf([[{ held: [1, 1, 1, 1] }]]).at(-1)!);
+    expect(() => verifySealedTable(format, seal, folder.at('changes.csv'))).toThrow('concordat export');
+  });
+
   it('are refused if a byte of the tree is changed, cut off or added', () => {
     const agreed = { held: [1, 1, 1, 1] };
     const history = [
