@@ -470,7 +470,7 @@ describe('the tutorial with four nodes', () => {
     expect(asked.status).toBe(202);
     for (const listener of process.listeners('SIGINT')) if (!others.includes(listener)) listener('SIGINT');
     expect(await running).toEqual([0, 0, 0, 0]);
-    expect(await type(check!)).toEqual([0, 0]);
+    for (const line of check!) expect(await type([line]), line).toEqual([0]);
     remove('node.json', 'state');
     expect(await type(init!)).toEqual([2, 2, 2, 2]);
     expect(JSON.stringify(world.lines)).not.toContain(token);
