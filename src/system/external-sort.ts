@@ -46,15 +46,17 @@ export function* sortTexts(texts: Iterable<KeyedText>, runBytes = RUN_BYTES): Ge
 /** Texts that wait to be sorted. They are in one reused buffer, because strings would burden the garbage collector. */
 class Run {
   #bytes = Buffer.alloc(0);
-  #keys: string[] = [];
+  /** The number of texts. The arrays are reused too, so they may be longer. */
+  #count = 0;
+  readonly #keys: string[] = [];
   /** The length of each text in code units. */
-  #lengths: number[] = [];
+  readonly #lengths: number[] = [];
   /** The offset of each text in the buffer, and then that of their end. */
-  #starts = [0];
+  readonly #starts = [0];
 
   /** The number of bytes of the texts. */
   get size(): number {
-    return this.#starts[this.#keys.length]!;
+    return this.#starts[this.#count]!;
   }
 
   add(key: string, text: string): void {
@@ -62,9 +64,9 @@ class Run {
     // A code unit takes at most three bytes in UTF-8.
     const needed = size + 3 * text.length;
     if (needed > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * needed);
-    this.#starts.push(size + this.#bytes.write(text, size));
-    this.#lengths.push(text.length);
-    this.#keys.push(key);
+    this.#keys[this.#count] = key;
+    this.#lengths[this.#count] = text.length;
+    this.#starts[++this.#count] = size + this.#bytes.write(text, size);
   }
 
   /** Yields the sorted texts in blocks, and empties the run. A block is a JSON line of keys and lengths, then the texts. */
@@ -72,7 +74,9 @@ class Run {
     const keys = this.#keys;
     const starts = this.#starts;
     const { buffer, byteOffset } = this.#bytes;
-    const order = keys.map((_, i) => i).sort((a, b) => (keys[a]! < keys[b]! ? -1 : 1));
+    const order = Array.from({ length: this.#count }, (_, i) => i).sort((a, b) =>
+      keys[a]! < keys[b]! ? -1 : 1,
+    );
     for (let from = 0; from < order.length; from += BLOCK_TEXTS) {
       const block = order.slice(from, from + BLOCK_TEXTS);
       const header = JSON.stringify([block.map((i) => keys[i]), block.map((i) => this.#lengths[i])]);
@@ -81,9 +85,7 @@ class Run {
       );
       yield Buffer.concat([Buffer.from(`${header}\n`), ...texts]);
     }
-    this.#keys = [];
-    this.#lengths = [];
-    this.#starts = [0];
+    this.#count = 0;
   }
 }
 
