@@ -8,7 +8,7 @@ import { type Dataset, expectPlain } from '../records/dataset.js';
 import { compareDigests, searchKey } from '../records/key-order.js';
 import { keyDigestAt, mergeRecords } from '../records/merge.js';
 import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../records/record.js';
-import { RecordStore } from '../records/record-store.js';
+import { type RecordStorage, RecordStore } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
 import type { Base, BaseRow } from './base.js';
 
@@ -76,15 +76,17 @@ export function rebase(claims: Claims, next: Base): Claims {
   const { schema, store, rows } = expectPlain(records);
   if (equalBytes(base.summary.root, next.summary.root))
     return base === next ? claims : { ...claims, base: next };
-  const { differing, isMatched, matched } = finish(compare(next, records));
+  const rest = base.summary.rows === 0 ? withoutWritten(records, next) : records;
+  const comparison = finish(compare(next, rest));
   // This is the usual end of a first epoch, in which every row of the new base would be a difference.
-  if (base.summary.rows === 0 && matched === next.summary.rows)
+  if (base.summary.rows === 0 && records.size - rest.size + comparison.matched === next.summary.rows)
     return {
       base: next,
-      records: mergeRecords(differing, new RecordStore(schema)),
+      records: mergeRecords(comparison.differing, new RecordStore(schema)),
       removed: new Uint32Array(0),
     };
 
+  const { differing, isMatched } = rest === records ? comparison : finish(compare(next, records));
   const added = new RecordStore(schema);
   const stillRemoved = new Set(claims.removed);
   const removed: number[] = [];
@@ -106,6 +108,27 @@ export function rebase(claims: Claims, next: Base): Claims {
   for (const number of stillRemoved)
     removed.push(next.find(plainKeyDigestOf(base, base.row(number)!))!.number);
   return { base: next, records: mergeRecords(differing, added), removed: Uint32Array.from(removed).sort() };
+}
+
+/** For each storage, the rows that were last written into a base, and the root of that base. */
+const written = new WeakMap<RecordStorage, { readonly root: Uint8Array; readonly rows: Uint32Array }>();
+
+/** Notes that a base has all of these records, which saves {@link rebase} from reading them back. */
+export function noteWritten({ store, rows }: Dataset, { summary }: Base): void {
+  written.set(store, { root: summary.root, rows });
+}
+
+/** Returns a dataset without the records that the base is known to have. */
+function withoutWritten(dataset: Dataset, { summary }: Base): Dataset {
+  const known = written.get(dataset.store);
+  if (!known || !equalBytes(known.root, summary.root)) return dataset;
+  const rest: number[] = [];
+  let next = 0;
+  for (const row of dataset.rows) {
+    if (row === known.rows[next]) next++;
+    else rest.push(row);
+  }
+  return dataset.subset(Uint32Array.from(rest));
 }
 
 /**

@@ -3,7 +3,7 @@
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base, BaseRow, DecidedRecord } from '../base/base.js';
-import type { Claims } from '../base/claims.js';
+import { type Claims, noteWritten } from '../base/claims.js';
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import type { Dataset } from '../records/dataset.js';
 import { MAX_RECORD_BYTES, writeRecord } from '../records/record.js';
@@ -60,12 +60,14 @@ export class BaseChanges {
     const allRemoved = new Uint32Array(removed.length + this.#removed.length);
     allRemoved.set(removed);
     allRemoved.set(this.#removed, removed.length);
-    return base.apply({
+    const next = base.apply({
       salt,
       records: { [Symbol.iterator]: () => mergeRecords(records, written) },
       removed: allRemoved.sort(),
       suspended: this.#suspended.sort((a, b) => a - b),
     });
+    noteWritten(records, next);
+    return next;
   }
 }
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import {
@@ -8,6 +8,7 @@ import {
   claimsOf,
   differingKeys,
   heldRecord,
+  noteWritten,
   rebase,
   tableSize,
 } from '../../../src/data/base/claims.js';
@@ -57,6 +58,32 @@ it('after any changes and seals, claims are exactly the differences between the 
     }
   });
   fc.assert(property, { numRuns: 100, seed: 1 });
+});
+
+it('a note of the records that were written does not change the claims against any base', () => {
+  const property = fc.property(anyTable, anyTable, anyTable, (table, decided, unrelated) => {
+    const dataset = datasetOf(table);
+    const empty = emptyBase();
+    const next = sealed(empty, datasetOf(decided));
+    const isCommon = (_: number, i: number) => {
+      const key = Number(dataset.entries[i]!.values[0]);
+      return table[key] === decided[key];
+    };
+    noteWritten(dataset.subset(dataset.rows.filter(isCommon)), next);
+    for (const base of [next, sealed(next, datasetOf(unrelated))])
+      expect(stated(rebase(claimsOf(empty, dataset), base))).toEqual(stated(claimsOf(base, dataset)));
+  });
+  fc.assert(property, { numRuns: 100, seed: 1 });
+});
+
+it('the records that were written into a first base are not read back', () => {
+  const dataset = datasetOf({ 1: 'a', 2: 'b' });
+  const empty = emptyBase();
+  const next = sealed(empty, dataset);
+  noteWritten(dataset, next);
+  const reads = [vi.spyOn(next, 'rows'), vi.spyOn(next, 'find')];
+  expect(rebase(claimsOf(empty, dataset), next).records.size).toBe(0);
+  for (const read of reads) expect(read).not.toHaveBeenCalled();
 });
 
 it('many claims keep their storage when a few of them change, and stay sorted', () => {
