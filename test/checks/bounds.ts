@@ -42,7 +42,8 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'Inclusion requests',
-    bound: 'One for each bank and slot, with hardly more symbols than its differences need.',
+    bound:
+      'One for each bank and slot, with hardly more symbols than its differences need. Each relaying bank gets one attempt to deliver it.',
     code: {
       'src/protocol/proposal/inclusion.ts': [
         'InclusionTracker',

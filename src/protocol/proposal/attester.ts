@@ -214,8 +214,8 @@ export class Attester {
   }
 
   /** Handles an inclusion request, from its sender or relayed by another bank. */
-  onInclusionRequest(request: InclusionRequest): string | null {
-    const refusal = this.inclusion.onRequest(request);
+  onInclusionRequest(from: number, request: InclusionRequest): string | null {
+    const refusal = this.inclusion.onRequest(request, from);
     this.retry();
     return refusal;
   }

@@ -64,10 +64,11 @@ export class InclusionTracker {
   /** The banks that a partial draft of this view left out, and that did not request inclusion in time. */
   readonly #unresponsive = new Set<number>();
   /**
-   * The banks whose request for that draft has been decoded. Decoding is expensive, so each bank gets one
-   * attempt.
+   * The requests for that draft that have been decoded, keyed by their bank and by the bank that delivered them.
+   * Decoding is expensive, so each such pair gets one attempt. One for each bank would not do: a Byzantine bank could
+   * use it up at the leader and send a well-formed request to an attester, whose refusal the leader would then ignore.
    */
-  readonly #decodedBanks = new Set<number>();
+  readonly #attempts = new Set<string>();
   /** The banks to which this bank has sent its own request, keyed by slot index and bank. */
   readonly #answered = new Set<string>();
   /** The last request that this bank made. */
@@ -98,7 +99,7 @@ export class InclusionTracker {
     const { manifest, self } = this.context;
     this.#partial = isPartial(manifest, inputs) && inputs.includes(self) ? decoded : null;
     this.#valid.clear();
-    this.#decodedBanks.clear();
+    this.#attempts.clear();
   }
 
   /** Sends this bank's inclusion request to a bank that forwarded a partial draft that leaves it out. */
@@ -114,15 +115,16 @@ export class InclusionTracker {
     if (this.#own.request) sender.send(to, { type: 'inclusion-request', ...this.#own.request });
   }
 
-  /** Checks and stores a request, from its sender or relayed. Returns a refusal code, or null. */
-  onRequest(request: InclusionRequest): string | null {
+  /** Checks and stores a request, from its own bank or relayed by `from`. Returns a refusal code, or null. */
+  onRequest(request: InclusionRequest, from = request.commitment.bank): string | null {
     const decoded = this.#partial;
     const { bank } = request.commitment;
     if (!decoded || compareSlots(decoded.draft.header.slot, request.slot) !== 0) return null;
     if (decoded.draft.header.inputs.includes(bank) || this.#valid.has(bank)) return null;
     if (!this.#isSigned(request)) return 'inclusion-request-invalid';
-    if (this.#decodedBanks.has(bank)) return null;
-    this.#decodedBanks.add(bank);
+    const attempt = `${bank}/${from}`;
+    if (this.#attempts.has(attempt)) return null;
+    this.#attempts.add(attempt);
     const common = this.#sketchOf(decoded.draft.header.commonRoot, decoded);
     const differences = decodeInclusionRequest(this.context, decoded, common, request);
     if (!differences) return 'inclusion-request-malformed';

@@ -291,7 +291,7 @@ export class View {
         return this.#attester.onSlices(from, message);
       case 'inclusion-request':
         return this.#isSlot(message.slot)
-          ? this.#attester.onInclusionRequest(message)
+          ? this.#attester.onInclusionRequest(from, message)
           : 'inclusion-request-invalid';
       case 'acknowledgement':
         return this.#onAcknowledgement(message);
@@ -441,7 +441,7 @@ export class View {
     if (inclusionRequests.some(({ slot }) => !this.#isSlot(slot))) return 'inclusion-request-invalid';
     if (acknowledgements.some(({ slot }) => !this.#isSlot(slot))) return 'acknowledgement-invalid';
     const refusals = [
-      ...inclusionRequests.map((request) => this.#attester.onInclusionRequest(request)),
+      ...inclusionRequests.map((request) => this.#attester.onInclusionRequest(from, request)),
       ...acknowledgements.map((acknowledgement) => this.#attester.onAcknowledgement(acknowledgement)),
     ];
     this.#proposer.onRefusal(from, message);

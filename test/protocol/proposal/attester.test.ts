@@ -113,7 +113,7 @@ describe('a bank with a draft that it found right', () => {
     const { see, attesting: attester, slots, sent, requestOf } = scene(bare, 1);
     see(0, THREE);
     const request = requestOf(0, THREE);
-    attester.onInclusionRequest(request);
+    attester.onInclusionRequest(request.commitment.bank, request);
     for (let i = 0; i < 3; i++) attester.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([]);
     const refusals = sent('refusal');

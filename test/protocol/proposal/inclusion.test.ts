@@ -160,6 +160,17 @@ describe('an inclusion request', () => {
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
   });
 
+  it('that an attester relays counts, although its bank sent a malformed one here', () => {
+    const { inclusion, see, requestOf, resigned, wronged } = scene();
+    see(0, WITHOUT);
+    const good = requestOf(0);
+    inclusion.onRequest(resigned({ ...good, symbols: good.symbols.subarray(0, 64) }));
+    inclusion.onRequest(good);
+    expect(wronged()).toEqual([]);
+    inclusion.onRequest(good, WITHOUT[1]);
+    expect(wronged()).toEqual([X]);
+  });
+
   it('with another commitment than the bank made proves it faulty', () => {
     const { judge, inclusion, see, requestOf } = scene();
     see(0, WITHOUT);
