@@ -38,19 +38,19 @@ const ROWS_PER_STEP = 8192;
 /** The number of rows that can be read in sequence in about the time of one lookup. */
 const SCAN_ADVANTAGE = 4;
 
-/** Returns the number of records in the table that the claims describe. It looks up every claimed key. */
+/** @internal Returns the number of records in the table that the claims describe. It looks up every claimed key. */
 export function tableSize({ base, records, removed }: Claims): number {
   if (base.summary.rows === 0) return records.size;
   const added = records.rows.filter((row) => !base.find(plainKeyDigestAt(records, row)));
   return base.summary.rows - removed.length + added.length;
 }
 
-/** Compares a whole dataset with a base. The time is proportional to both. */
+/** @internal Compares a whole dataset with a base. The time is proportional to both. */
 export function claimsOf(base: Base, dataset: Dataset): Claims {
   return finish(claimsInSteps(base, dataset));
 }
 
-/** Computes {@link claimsOf}, and yields now and then so that a host can do other work. */
+/** @internal Computes {@link claimsOf}, and yields now and then so that a host can do other work. */
 export function* claimsInSteps(base: Base, dataset: Dataset): Generator<void, Claims> {
   if (base.summary.rows === 0) return { base, records: dataset, removed: new Uint32Array(0) };
   const { differing, isMatched, matched } = yield* compare(base, dataset);
@@ -65,7 +65,7 @@ export function* claimsInSteps(base: Base, dataset: Dataset): Generator<void, Cl
 }
 
 /**
- * Returns the claims that describe the same table against another base. A row that the other banks have changed
+ * @internal Returns the claims that describe the same table against another base. A row that the other banks have changed
  * becomes a claim to the old record, so that having no claim is never a vote that the bank did not cast. The time
  * is proportional to the claims and to the differences between the bases.
  *
@@ -113,7 +113,7 @@ export function rebase(claims: Claims, next: Base): Claims {
 /** For each storage, the rows that were last written into a base, and the root of that base. */
 const written = new WeakMap<RecordStorage, { readonly root: Uint8Array; readonly rows: Uint32Array }>();
 
-/** Notes that a base has all of these records, which saves {@link rebase} from reading them back. */
+/** @internal Notes that a base has all of these records, which saves {@link rebase} from reading them back. */
 export function noteWritten({ store, rows }: Dataset, { summary }: Base): void {
   written.set(store, { root: summary.root, rows });
 }
@@ -132,7 +132,7 @@ function withoutWritten(dataset: Dataset, { summary }: Base): Dataset {
 }
 
 /**
- * Returns the claims after these changes to the bank's table. The last change of a key holds, and removing a key
+ * @internal Returns the claims after these changes to the bank's table. The last change of a key holds, and removing a key
  * that the bank lacks does nothing. The time is proportional to the claims and the changes.
  *
  * @throws `DATASET_NOT_PLAIN` if the claims have OPRF outputs
@@ -159,7 +159,7 @@ export function changeClaims(claims: Claims, changes: readonly RecordChange[]): 
   return { base, records: mergeRecords(kept, added), removed: Uint32Array.from(removed).sort() };
 }
 
-/** Returns the canonical bytes that the bank holds for a plain key digest, or null if it lacks the key. */
+/** @internal Returns the canonical bytes that the bank holds for a plain key digest, or null if it lacks the key. */
 export function heldRecord({ base, records, removed }: Claims, key: Uint8Array): Uint8Array | null {
   const position = searchKey(records.store, records.rows, key);
   if (position >= 0) return records.store.bytes(records.rows[position]!);
@@ -167,7 +167,7 @@ export function heldRecord({ base, records, removed }: Claims, key: Uint8Array):
   return row && !hasNumber(removed, row.number) ? row.bytes : null;
 }
 
-/** Yields the plain digest of each key on which two tables differ. Both must be plain claims against one base. */
+/** @internal Yields the plain digest of each key on which two tables differ. Both must be plain claims against one base. */
 export function* differingKeys(a: Claims, b: Claims): Generator<Uint8Array> {
   const { base } = a;
   for (const [one, other] of [
@@ -271,7 +271,7 @@ const plainKeyDigest = (schema: Schema, bytes: Uint8Array): Uint8Array =>
 const plainKeyDigestOf = ({ format }: Base, row: BaseRow): Uint8Array =>
   format.oprf ? plainKeyDigest(format.schema, row.bytes) : row.keyDigest;
 
-/** Returns the plain digest of the key in a row of a dataset's storage, whether or not it has OPRF outputs. */
+/** @internal Returns the plain digest of the key in a row of a dataset's storage, whether or not it has OPRF outputs. */
 export function plainKeyDigestAt(dataset: Dataset, row: number): Uint8Array {
   const { schema, store, oprf } = dataset;
   return oprf ? plainKeyDigest(schema, store.bytes(row)) : keyDigestAt(store, row);

@@ -20,7 +20,7 @@ export interface NumberedClaims extends Claims {
   readonly replaced: Uint32Array | null;
 }
 
-/** Looks up the claimed records in the base. */
+/** @internal Looks up the claimed records in the base. */
 export function numberClaims({ base, records, removed }: Claims): NumberedClaims {
   const replaced =
     base.summary.rows === 0
@@ -29,11 +29,11 @@ export function numberClaims({ base, records, removed }: Claims): NumberedClaims
   return { base, records, removed, replaced };
 }
 
-/** Returns the number of records and removals. */
+/** @internal Returns the number of records and removals. */
 export const claimCount = ({ records, removed }: Claims): number => records.size + removed.length;
 
 /**
- * Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. Whoever has the base
+ * @internal Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. Whoever has the base
  * can test guesses against it, so it is shown only with a salt.
  */
 export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
@@ -48,7 +48,7 @@ export interface RowDigests {
   readonly record: Uint8Array;
 }
 
-/** Returns the digests of a base's row. */
+/** @internal Returns the digests of a base's row. */
 export const rowDigests = (schema: Schema, row: BaseRow): RowDigests => ({
   number: row.number,
   key: row.keyDigest,
@@ -56,7 +56,7 @@ export const rowDigests = (schema: Schema, row: BaseRow): RowDigests => ({
 });
 
 /**
- * Returns the unsalted root of the common set. The conflict table names rows of the base only by number, so this
+ * @internal Returns the unsalted root of the common set. The conflict table names rows of the base only by number, so this
  * root also binds their digests. A reader without the base can then check which keys the table is about.
  *
  * @param root the {@link claimsRoot} of the common claims
@@ -70,7 +70,7 @@ export function commonSetRoot(root: Uint8Array, contested: readonly RowDigests[]
   return hash('base-claims', root, joinBytes(rows));
 }
 
-/** Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */
+/** @internal Returns the `columnStatistics` of a bank's whole table, in time proportional to its claims. */
 export function tableStatistics({ base, records, replaced, removed }: NumberedClaims): bigint[] {
   const { schema } = records;
   const figures = columnStatistics(records).map((figure, i) => figure + base.statistics[i]!);
@@ -81,14 +81,14 @@ export function tableStatistics({ base, records, replaced, removed }: NumberedCl
   return figures;
 }
 
-/** Returns the row of the base that a key id or sketch item names, or null if it names none. */
+/** @internal Returns the row of the base that a key id or sketch item names, or null if it names none. */
 export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow | null {
   const number = key.baseRowNumber(id);
   return number === null ? null : base.row(number);
 }
 
 /**
- * Decodes the record of a base's row, without OPRF elements. Under the `private` profile the base stores no OPRF
+ * @internal Decodes the record of a base's row, without OPRF elements. Under the `private` profile the base stores no OPRF
  * output for a record. A digest under the key's element takes its place, so that it confirms no outsider's guess.
  */
 export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: BaseRow): Entry {
@@ -99,7 +99,7 @@ export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: Bas
 }
 
 /**
- * Returns whether an honest bank could claim this record under a key id. On a row of the base, it must be another
+ * @internal Returns whether an honest bank could claim this record under a key id. On a row of the base, it must be another
  * record with that row's key. Under a new key's id, it must have a key that the base lacks.
  *
  * @param row the row that the id names, or undefined for a new key's id

@@ -182,8 +182,8 @@ export class InvariantChecker {
   }
 
   /** Records a result that a bank's host has computed and stored. */
-  onComputed(bank: number, { base }: Outcome): void {
-    if (this.#honest.has(bank)) this.#bases?.onResult(base.summary.root);
+  onComputed(bank: number, outcome: Outcome): void {
+    if (this.#honest.has(bank)) this.#bases?.onResult(outcome.base.summary.root);
   }
 
   /** Records that an honest bank has restarted. */
