@@ -48,7 +48,7 @@ it.each(['shared', 'private'] as const)(
       proofs: 'required',
       prover: 'stand-in',
     });
-    expect([report.epochs, report.violations.filter((each) => !each.startsWith('result'))]).toEqual([2, []]);
+    expect([report.epochs, report.violations]).toEqual([2, []]);
     expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
   },
 );
