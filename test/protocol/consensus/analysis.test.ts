@@ -50,7 +50,7 @@ describe('the formulas of the analysis', () => {
       const bitmap = Math.ceil(banks / 8);
       expect(total(measured.messages)).toBe(linearMessages(banks));
       expect(lengths(measured, 'new-view')).toEqual([263]);
-      expect(lengths(measured, 'result')).toEqual([168 + banks]);
+      expect(lengths(measured, 'result')).toEqual([202 + banks]);
       expect(lengths(measured, 'vote')).toEqual([135, 136 + bitmap]);
       expect(lengths(measured, 'certificate')).toEqual([134 + bitmap]);
     }
