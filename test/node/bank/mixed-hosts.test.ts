@@ -11,6 +11,10 @@ import { freeAddresses, PASSWORD } from '../service/world.js';
 const EMBEDDED = ['north', 'south'];
 const COMMANDS = ['east', 'west'];
 const BANKS = [...EMBEDDED, ...COMMANDS];
+const ROWS = [
+  { id: '1', balance: '12.50' },
+  { id: '2', balance: '7.00' },
+];
 const EXAMPLE = join(ROOT, 'examples/embedded');
 const CLI = join(ROOT, 'dist/cli/main.js');
 
@@ -65,10 +69,7 @@ it('two embedded banks and two nodes seal three epochs under the private profile
     expect(lines.slice(0, 3).map((line) => JSON.parse(line))).toMatchObject(
       [0, 1, 2].map((epoch) => ({
         epoch,
-        rows: [
-          { id: '1', balance: '12.50' },
-          { id: '2', balance: '7.00' },
-        ],
+        changed: epoch === 0 ? expect.arrayContaining(ROWS) : [],
         breaks: [{ key: { id: '2' }, dissenters: ['west'] }],
         claim: { state: 'present', row: { id: '1', balance: '12.50' } },
       })),

@@ -71,5 +71,8 @@ it('a private consortium that was created from code seals an epoch with openBank
   const handles = await Promise.all(banks.map(open));
   await Promise.all(handles.map((handle) => handle.requestEpoch()));
   const { value } = await handles[0]!.results()[Symbol.asyncIterator]().next();
-  expect(value).toMatchObject({ rows: [{ id: 7n }], manifest: { profile: 'private', rehearsal: false } });
+  const rows = [];
+  for await (const row of value!.rows!) rows.push(row);
+  expect(rows).toEqual([{ id: 7n }]);
+  expect(value).toMatchObject({ manifest: { profile: 'private', rehearsal: false } });
 });
