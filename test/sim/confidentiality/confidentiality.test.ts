@@ -27,8 +27,8 @@ function datasetsFor(banks: number): Dataset[] {
   const records = 28 + 4 * banks;
   return datasetsOf(banks, records, (truth, i, bank) => {
     if (i < 12) return truth;
-    if (i < 20)
-      return (i + bank) % 2 === 0 ? truth : truth.with(REFERENCE, `${truth[REFERENCE]}/second camp`);
+    // Neither camp's text contains the other's, or a bank's own record would seem to show the other camp's.
+    if (i < 20) return (i + bank) % 2 === 0 ? truth : truth.with(REFERENCE, `second camp of key ${i}.`);
     if (i < 28)
       return truth
         .with(CUSTOMER, `${truth[CUSTOMER]}, ${bank}`)
