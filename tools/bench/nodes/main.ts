@@ -29,7 +29,15 @@ interface Flags {
 
 const command = new Command('npm run bench -- nodes')
   .description('Measure whole epochs of four real nodes, and `concordat reconcile`.')
-  .addArgument(new Argument('[part...]', 'the sections to measure').choices(['epochs', 'reconcile', 'soak']))
+  .addArgument(
+    new Argument('[part...]', 'the sections to measure').choices([
+      'epochs',
+      'large',
+      'reconcile',
+      'private',
+      'soak',
+    ]),
+  )
   .option(
     '--against <commit|folder>',
     'the earlier build: a commit, or a folder that is already built',
@@ -110,33 +118,30 @@ function memoryRow(what: string, bytes: number, was: number | null, atMost?: num
   return line(what, byteSize(bytes), ...compared, goal);
 }
 
-async function epochsSection(): Promise<string[]> {
-  const shared = { build: now, records, terms: sharedProfile(now) };
-  const byExport = await runEpochs('export', 10, { ...shared, input: 'export' });
-  const byFeed = await runEpochs('feed', 10, { ...shared, input: 'feed' });
-  const terms = { profile: 'private', records, oprfBudget: 100 * CHANGES };
-  const hidden = await runEpochs('private', 4, { ...shared, input: 'feed', terms });
-  const was = await runEpochs('earlier', 2, {
+const current = { build: now, records, terms: sharedProfile(now) };
+let earlierRun: ReturnType<typeof runEpochs> | undefined;
+
+/** Measures the earlier build, once for all sections. */
+function earlier(): ReturnType<typeof runEpochs> {
+  earlierRun ??= runEpochs('earlier', 2, {
     build: before,
     records,
     input: 'export',
     terms: sharedProfile(before),
   });
-  // A bank that is alone waits out some timers.
-  const isAlone = flags.largeBanks === 1;
-  const scaled = isAlone ? { ...shared, banks: 1, terms: { ...shared.terms, delta: 1000 } } : shared;
-  const small = isAlone ? await runEpochs('small', 10, { ...scaled, input: 'feed' }) : byFeed;
-  const large = await runEpochs('large', 10, { ...scaled, records: 10 * records, input: 'feed' });
-  const [next, tenfold] = [
-    ['before', was.next] as const,
-    `${grouped(10 * records)} records${isAlone ? ', one bank alone' : ''}`,
-  ];
+  return earlierRun;
+}
+
+async function epochsSection(): Promise<string[]> {
+  const byExport = await runEpochs('export', 10, { ...current, input: 'export' });
+  const byFeed = await runEpochs('feed', 10, { ...current, input: 'feed' });
+  const was = await earlier();
+  const next = ['before', was.next] as const;
   return [
     `Four nodes with ${grouped(records)} records each are linked by TLS on one machine. Each is wrong in ${WRONG_ROWS} rows throughout.
 Between epochs ${grouped(CHANGES)} rows change all over the table: 60% are updated, 30% appended and 10% removed. Times are a node's processor
 time, from the change until its results are written and it is idle, as the median over nodes and epochs. The first epoch includes the node's start.
-Memory is the highest peak of resident memory at any node. The current build runs ten epochs, or four under \`private\`, and the earlier one two.
-Under \`private\`, the first epoch's OPRF elements are stand-ins, because evaluating them would take hours. Those of the changes are evaluated.`,
+Memory is the highest peak of resident memory at any node. The current build runs ten epochs, and the earlier one two.`,
     [
       ...HEAD,
       timeRow('first epoch, from an export', byExport.first, ['before', was.first], 0.6),
@@ -144,13 +149,41 @@ Under \`private\`, the first epoch's OPRF elements are stand-ins, because evalua
       timeRow('the slowest of those', byExport.slowest, next),
       timeRow('next epoch, by feed', byFeed.next, next, 1 / 30),
       timeRow('the slowest of those', byFeed.slowest, next),
-      timeRow('next epoch, by feed, `private`', hidden.next, next, 1 / 12),
-      timeRow(`first epoch, by feed, ${tenfold}`, large.first, ['a tenth of them', small.first]),
-      timeRow(`next epoch, by feed, ${tenfold}`, large.next, ['a tenth of them', small.next], 2),
       memoryRow('memory, from exports', byExport.peak, was.peak, 600e6),
       memoryRow('memory, by feed', byFeed.peak, was.peak, 600e6),
-      memoryRow('memory, by feed, `private`', hidden.peak, null),
-      memoryRow(`memory, by feed, ${tenfold}`, large.peak, null, 1.5e9),
+    ].join('\n'),
+  ];
+}
+
+async function largeSection(): Promise<string[]> {
+  // A bank that is alone waits out some timers.
+  const terms = { ...current.terms, ...(flags.largeBanks === 1 && { delta: 1000 }) };
+  const setup = { ...current, banks: flags.largeBanks, input: 'feed', terms } as const;
+  const small = await runEpochs('small', 10, setup);
+  const large = await runEpochs('large', 10, { ...setup, records: 10 * records });
+  const name = `${grouped(records)} records`;
+  return [
+    `Ten epochs by feed with ${grouped(10 * records)} records, measured like [the smaller ones](#scale-epochs). The number of banks is
+${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alone exchanges no messages and has no breaks.' : ''}`,
+    [
+      ...HEAD,
+      timeRow('first epoch', large.first, [name, small.first]),
+      timeRow('next epoch', large.next, [name, small.next], 2),
+      memoryRow('memory', large.peak, null, 1.5e9),
+    ].join('\n'),
+  ];
+}
+
+async function privateSection(): Promise<string[]> {
+  const terms = { profile: 'private', records, oprfBudget: 100 * CHANGES };
+  const { next, peak } = await runEpochs('private', 4, { ...current, input: 'feed', terms });
+  return [
+    `Four epochs by feed under the \`private\` profile, measured like [those under \`shared\`](#scale-epochs). The first epoch's OPRF elements are
+stand-ins, because evaluating them would take hours. Those of the changes are evaluated. The earlier build runs without an OPRF.`,
+    [
+      ...HEAD,
+      timeRow('next epoch', next, ['before', (await earlier()).next], 1 / 12),
+      memoryRow('memory', peak, null),
     ].join('\n'),
   ];
 }
@@ -203,7 +236,13 @@ All four have the same seals and the last result at the end.`,
   ];
 }
 
-const PARTS = { epochs: epochsSection, reconcile: reconcileSection, soak: soakSection };
+const PARTS = {
+  epochs: epochsSection,
+  large: largeSection,
+  reconcile: reconcileSection,
+  private: privateSection,
+  soak: soakSection,
+};
 for (const [name, measure] of Object.entries(PARTS)) {
   if (command.args.length > 0 && !command.args.includes(name)) continue;
   const builds = `\`npm run bench -- nodes ${name}\` measured this. *Before* is ${before.name}, *now* is ${now.name}. The machine:`;
