@@ -89,6 +89,7 @@ export class Installed {
   link(places: readonly string[]): void {
     for (const place of places) {
       if (place.lastIndexOf('node_modules/') > 0 || !existsSync(join(ROOT, place))) continue;
+      if (existsSync(join(this.directory, place))) continue;
       mkdirSync(dirname(join(this.directory, place)), { recursive: true });
       symlinkSync(join(ROOT, place), join(this.directory, place), 'dir');
     }
