@@ -31,7 +31,9 @@ export function oprfEntry(plain: Entry, oprfElements: Uint8Array): Entry {
 
 /** The parts of a manifest that determine how records are encoded on the wire. */
 export interface WireRecordFormat {
+  /** The schema of the records. */
   readonly schema: Schema;
+  /** The terms of the OPRF under the `private` profile, and otherwise null. */
   readonly oprf: object | null;
 }
 

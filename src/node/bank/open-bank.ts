@@ -26,7 +26,7 @@ import type { BankHandle, OpenBankOptions } from './types.js';
  * });
  * await bank.requestEpoch();
  * for await (const { rows, breaks } of bank.results()) {
- *   console.log(rows); // [ { account: 1n, balance: '12.50' } ]
+ *   for await (const row of rows ?? []) console.log(row); // { account: 1n, balance: '12.50' }
  *   console.log(breaks?.length); // 1
  *   break; // A service would go on, and get each later epoch.
  * }
