@@ -26,7 +26,9 @@ import type { BankHandle, OpenBankOptions } from './types.js';
  * });
  * await bank.requestEpoch();
  * for await (const { rows, breaks } of bank.results()) {
- *   for await (const row of rows ?? []) console.log(row); // { account: 1n, balance: '12.50' }
+ *   for await (const row of rows ?? []) {
+ *     console.log(row); // { account: 1n, balance: '12.50' }
+ *   }
  *   console.log(breaks?.length); // 1
  *   break; // A service would go on, and get each later epoch.
  * }
