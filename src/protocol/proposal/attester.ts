@@ -215,7 +215,7 @@ export class Attester {
 
   /** Handles an inclusion request, from its sender or relayed by another bank. */
   onInclusionRequest(from: number, request: InclusionRequest): string | null {
-    const refusal = this.inclusion.onRequest(request, from);
+    const refusal = this.inclusion.onRequest(from, request);
     this.retry();
     return refusal;
   }

@@ -116,7 +116,7 @@ export class InclusionTracker {
   }
 
   /** Checks and stores a request, from its own bank or relayed by `from`. Returns a refusal code, or null. */
-  onRequest(request: InclusionRequest, from = request.commitment.bank): string | null {
+  onRequest(from: number, request: InclusionRequest): string | null {
     const decoded = this.#partial;
     const { bank } = request.commitment;
     if (!decoded || compareSlots(decoded.draft.header.slot, request.slot) !== 0) return null;

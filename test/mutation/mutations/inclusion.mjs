@@ -172,6 +172,22 @@ export const inclusion = [
     alarm: /^termination: .*(views|Δ)/,
   },
   {
+    name: 'relayed-inclusion-request-ignored',
+    fault: 'ignores a relayed inclusion request if its bank has sent a malformed one before',
+    guarantee: "termination: an honest leader never answers the attesters' objection, and loses its view",
+    edits: [
+      {
+        file: 'protocol/proposal/inclusion.ts',
+        find: 'if (this.#attempts.has(attempt)) return null;',
+        replace:
+          'if (this.#attempts.has(attempt) || this.#attempts.has([bank, bank].join("/"))) return null;',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { strategies: ['two-inclusion-requests'] },
+    alarm: /^termination: .*(views|Δ)/,
+  },
+  {
     name: 'acknowledgement-wait-too-short',
     fault: 'waits Δ instead of 4Δ for the acknowledgement of a bank that is included by request',
     guarantee: 'inclusion: versions that only the affected bank holds are not opened',

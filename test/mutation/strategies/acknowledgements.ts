@@ -1,3 +1,4 @@
+import { leaderOf } from '../../../src/protocol/config/chain.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks, remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
@@ -96,7 +97,22 @@ export function acknowledgementStrategies() {
       }),
   });
 
+  /** Stays out of the draft, then sends the leader a malformed inclusion request and all other banks the true one. */
+  const twoRequests = defineAdversary({
+    name: 'two-inclusion-requests',
+    attack: (outgoing, { bank, decode, signAndEncode }) =>
+      outgoing.flatMap((send) => {
+        const message = decode(send.bytes);
+        if (message.type === 'commitment') return [];
+        if (message.type !== 'inclusion-request') return [send];
+        if (send.to !== leaderOf(bank.chain, message.slot.view)) return [send];
+        const malformed = { ...message, symbols: message.symbols.subarray(0, 1) };
+        return [{ ...send, bytes: signAndEncode(malformed) }];
+      }),
+  });
+
   return {
+    'two-inclusion-requests': twoRequests,
     'taking-turns': takingTurns,
     'perjuring-leader': perjuringLeader,
     'staggering-leader': staggeringLeader,

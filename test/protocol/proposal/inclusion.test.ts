@@ -48,12 +48,12 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
 describe('a bank that a partial draft leaves out', () => {
   it('is shown the draft, and is wrongly left out once its inclusion request of it is here', () => {
     const { judge, inclusion, see, requestOf, wronged } = scene();
-    expect(inclusion.onRequest(requestOf(0))).toBeNull();
+    expect(inclusion.onRequest(X, requestOf(0))).toBeNull();
     see(0, WITHOUT);
     const shown = judge.sent().filter(({ message }) => message.type === 'forward');
     expect(shown.map(({ to }) => to)).toEqual([X]);
     expect(wronged()).toEqual([]); // one that came before the draft is not kept: it comes again
-    expect(inclusion.onRequest(requestOf(0))).toBeNull();
+    expect(inclusion.onRequest(X, requestOf(0))).toBeNull();
     expect(wronged()).toEqual([X]);
   });
 
@@ -99,7 +99,7 @@ describe('a bank that a partial draft leaves out', () => {
       inclusion.forward(read, forward);
       inclusion.expect(read);
       expect(members[0]!.sent().some(({ message }) => message.type === 'forward')).toBe(partial);
-      inclusion.onRequest(makeInclusionRequest(members[9]!.context, read, members[9]!.commitment)!);
+      inclusion.onRequest(9, makeInclusionRequest(members[9]!.context, read, members[9]!.commitment)!);
       expect(inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank)).toEqual(
         partial ? [9] : [],
       );
@@ -109,9 +109,9 @@ describe('a bank that a partial draft leaves out', () => {
   it('is not wrongly left out of a draft of another slot than it speaks of', () => {
     const { inclusion, see, requestOf, wronged } = scene();
     see(1, WITHOUT);
-    inclusion.onRequest(requestOf(0));
+    inclusion.onRequest(X, requestOf(0));
     expect(wronged()).toEqual([]);
-    inclusion.onRequest(requestOf(1));
+    inclusion.onRequest(X, requestOf(1));
     expect(wronged()).toEqual([X]);
     see(2, WITHOUT);
     expect(wronged()).toEqual([]);
@@ -140,11 +140,11 @@ describe('an inclusion request', () => {
       { ...good, signature: new Uint8Array(64) },
       { ...good, signature: fixture.sign(5, inclusionRequestStatement(good)) },
     ];
-    for (const request of bad) expect(inclusion.onRequest(request)).toBe('inclusion-request-invalid');
-    for (const bank of [0, 5]) inclusion.onRequest({ ...good, commitment: members[bank]!.commitment });
-    inclusion.onRequest({ ...good, slot: { view: 0, index: 1 } });
+    for (const request of bad) expect(inclusion.onRequest(X, request)).toBe('inclusion-request-invalid');
+    for (const bank of [0, 5]) inclusion.onRequest(bank, { ...good, commitment: members[bank]!.commitment });
+    inclusion.onRequest(X, { ...good, slot: { view: 0, index: 1 } });
     expect(wronged()).toEqual([]);
-    expect(inclusion.onRequest(resigned(good))).toBeNull();
+    expect(inclusion.onRequest(X, resigned(good))).toBeNull();
     expect(wronged()).toEqual([X]);
   });
 
@@ -153,10 +153,10 @@ describe('an inclusion request', () => {
     see(0, WITHOUT);
     const good = requestOf(0);
     const cut = resigned({ ...good, symbols: good.symbols.subarray(0, 64) });
-    expect(inclusion.onRequest(cut)).toBe('inclusion-request-malformed');
+    expect(inclusion.onRequest(X, cut)).toBe('inclusion-request-malformed');
     expect(wronged()).toEqual([]);
     expect(judge.evidence).toEqual([]);
-    expect(inclusion.onRequest(good)).toBeNull();
+    expect(inclusion.onRequest(X, good)).toBeNull();
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
   });
 
@@ -164,21 +164,21 @@ describe('an inclusion request', () => {
     const { inclusion, see, requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
     const good = requestOf(0);
-    inclusion.onRequest(resigned({ ...good, symbols: good.symbols.subarray(0, 64) }));
-    inclusion.onRequest(good);
+    inclusion.onRequest(X, resigned({ ...good, symbols: good.symbols.subarray(0, 64) }));
+    inclusion.onRequest(X, good);
     expect(wronged()).toEqual([]);
-    inclusion.onRequest(good, WITHOUT[1]);
+    inclusion.onRequest(WITHOUT[1]!, good);
     expect(wronged()).toEqual([X]);
   });
 
   it('with another commitment than the bank made proves it faulty', () => {
     const { judge, inclusion, see, requestOf } = scene();
     see(0, WITHOUT);
-    inclusion.onRequest(requestOf(0));
+    inclusion.onRequest(X, requestOf(0));
     const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
     const { read } = draftOf(fixture, scene().members, WITHOUT, 1);
     see(1, WITHOUT);
-    expect(inclusion.onRequest(makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
+    expect(inclusion.onRequest(X, makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
   });
 });
