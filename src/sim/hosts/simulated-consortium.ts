@@ -35,7 +35,7 @@ import { InvariantChecker } from '../invariants/invariant-checker.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
-import { type NodeEffects, observeNode, World } from '../network/world.js';
+import { type NodeEffects, observeNode, type RunLimits, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
 import type { CrashPoint } from './host.js';
@@ -248,24 +248,23 @@ export class SimulatedConsortium {
           this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
     }
     this.#scheduleRuns();
-    const { banks, network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
+    const { network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
     const began = this.#world.now;
     const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
     const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
-    const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
     const until = (): boolean => {
       this.#crashesEnabled = this.#world.now < crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
-    this.#world.run({ until, maxTimeMs: limit, maxEvents });
+    this.#runWorld({ until, maxTimeMs: limit });
     const tookMs = this.#world.now - began;
     this.#stopBanks(Infinity);
     this.#crashesEnabled = false;
-    if (this.#isOver()) this.#followSeal(limit, maxEvents);
+    if (this.#isOver()) this.#followSeal(limit);
     // Deliver the messages in flight, such as a slow bank's seal, evidence, or a Byzantine bank's delayed
     // message.
-    this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
+    this.#runWorld({ maxTimeMs: this.#world.now + 4 * network.deltaMs });
     this.checker.endEpoch();
     this.#epoch++;
     return endRecord(this.#current, {
@@ -284,8 +283,7 @@ export class SimulatedConsortium {
   attemptEpoch(datasets: readonly Dataset[], forMs: number): number[] {
     this.#beginEpoch(datasets);
     for (const bank of this.#nodes.keys()) this.#startBank(bank);
-    const maxEvents = MAX_EVENTS_PER_PAIR * datasets.length ** 2;
-    this.#world.run({ maxTimeMs: this.#world.now + forMs, maxEvents });
+    this.#runWorld({ maxTimeMs: this.#world.now + forMs });
     return this.#honest().filter((bank) => this.#current.finished.has(bank));
   }
 
@@ -409,12 +407,18 @@ export class SimulatedConsortium {
   }
 
   /** Lets the banks that sit out fetch the seal of this epoch. */
-  #followSeal(maxTimeMs: number, maxEvents: number): void {
+  #followSeal(maxTimeMs: number): void {
     const banks = this.#sittingOut;
     if (banks.length === 0) return;
     for (const bank of banks) if (!this.#world.isDown(bank)) this.#inject(bank, this.#nodes[bank]!.catchUp());
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
-    this.#world.run({ until, maxTimeMs, maxEvents });
+    this.#runWorld({ until, maxTimeMs });
+  }
+
+  /** Processes events within these limits, and tells the checker if there are too many. */
+  #runWorld(limits: Omit<RunLimits, 'maxEvents'>): void {
+    const maxEvents = MAX_EVENTS_PER_PAIR * this.#nodes.length ** 2;
+    if (this.#world.run({ ...limits, maxEvents }) === 'events') this.checker.onEventLimit(maxEvents);
   }
 
   /**

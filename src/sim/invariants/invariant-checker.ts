@@ -83,6 +83,8 @@ export class InvariantChecker {
   /** The first seal that an honest bank accepted in each epoch. */
   readonly #seals = new Map<number, Seal>();
   #views = 0;
+  /** Whether the simulator reached its limit on events in this epoch. */
+  #isCutShort = false;
   #disclosures: DisclosureChecker;
   /** The previous epoch, whose records may still be sent to banks that are behind. */
   #previous: EndedEpoch | null = null;
@@ -150,6 +152,7 @@ export class InvariantChecker {
     this.#requests = new Map();
     this.#inputs = null;
     this.#views = 0;
+    this.#isCutShort = false;
     this.#disclosures = new DisclosureChecker(this.facts, datasets, this.#alarm);
     this.#slots = new SlotChecker(this.facts, this.#alarm);
     this.#symbols = new SketchChecker(this.facts, this.#alarm);
@@ -269,9 +272,16 @@ export class InvariantChecker {
       this.#alarm('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
   }
 
+  /** Reports that the simulator gave up on the epoch, which says nothing about whether it would have been sealed. */
+  onEventLimit(maxEvents: number): void {
+    if (this.#isCutShort) return;
+    this.#isCutShort = true;
+    this.#alarm('termination', `the simulation stopped at its limit of ${maxEvents} events`);
+  }
+
   /** Runs the end-of-epoch checks. */
   endEpoch(): void {
-    this.#checkTermination();
+    if (!this.#isCutShort) this.#checkTermination();
     this.#slots.check(this.#outliers.size);
     this.#accountability.check();
     this.#evidence.check();

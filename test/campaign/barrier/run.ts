@@ -197,8 +197,9 @@ export class BarrierSimulation {
     const isDone = () =>
       isIdle || this.#isSplitByOperators() || this.honest.every(({ disk }) => disk.epoch > this.#target);
     const limitMs = this.#terminationBound();
-    world.run({ until: isDone, maxTimeMs: scenario.healMs + limitMs, maxEvents: MAX_EVENTS });
+    const end = world.run({ until: isDone, maxTimeMs: scenario.healMs + limitMs, maxEvents: MAX_EVENTS });
     checker.require(isDone(), () => {
+      if (end === 'events') return `termination: the simulation stopped at its limit of ${MAX_EVENTS} events`;
       const statuses = this.honest.map(
         ({ barrier: { status } }) => `${status.epoch} ${status.stage} ${status.wish && status.wish - START}`,
       );

@@ -21,6 +21,7 @@ import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
+import { MAX_REPLAYS, replay } from '../../../src/sim/adversaries/strategies/flooding.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
@@ -311,6 +312,25 @@ describe('delay', () => {
 });
 
 describe('replay', () => {
+  it('ends in each epoch, however many messages an accomplice answers it with', () => {
+    const memory = new Map();
+    const random = new Random(1);
+    const input = { type: 'message', from: 1, bytes: Uint8Array.of(1) };
+    const replaysIn = (epoch: number): number => {
+      const context = {
+        bank: { chain: { epoch } },
+        manifest: { size: BANKS },
+        index: 0,
+        memory,
+        random,
+        input,
+      };
+      const attack = () => replay.attack!([], context as unknown as AttackContext);
+      return Array.from({ length: 2 * MAX_REPLAYS }, attack).flat().length;
+    };
+    expect([replaysIn(0), replaysIn(0), replaysIn(1)]).toEqual([MAX_REPLAYS, 0, MAX_REPLAYS]);
+  });
+
   it('sends all that its core wants, and old messages of its own and of others', () => {
     const { moments } = checker(name('replay'), 'follower');
     const known = new Set<string>();

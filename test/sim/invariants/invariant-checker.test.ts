@@ -120,6 +120,12 @@ describe('termination', () => {
     expect(judge({ sealed: { 1: null } })).toEqual(['termination: epoch 0: east did not seal']);
   });
 
+  it('is reported as a limit of the simulator, if that is why a bank did not seal', () => {
+    expect(judge({ sealed: { 1: null }, late: (checker) => checker.onEventLimit(500) })).toEqual([
+      'termination: epoch 0: the simulation stopped at its limit of 500 events',
+    ]);
+  });
+
   it('is not broken when a Byzantine one does not', () => {
     expect(judge({ sealed: { 3: null } })).toEqual([]);
   });

@@ -38,10 +38,17 @@ export const flood = defineAdversary({
   },
 });
 
+/**
+ * The limit on replays in one epoch, so that the simulation ends. Each input causes up to two replays, and some of
+ * them are answered. An accomplice that multiplies its answers would otherwise cause ever more of both.
+ */
+export const MAX_REPLAYS = 2000;
+
+/** Sends old messages again. A bank must not act on a message twice, or in another view or epoch. */
 export const replay = defineAdversary({
   name: 'replay',
   description: 'follows the protocol, and replays old messages, its own and those of others, to random banks',
-  attack: (outgoing, { memory, random, manifest, index, input }) => {
+  attack: (outgoing, { bank, memory, random, manifest, index, input }) => {
     const old = (memory.get('old') as Uint8Array[] | undefined) ?? [];
     if (input.type === 'message' && old.length < 256) old.push(input.bytes);
     const replays: AdversarialSend[] = [];
@@ -52,7 +59,11 @@ export const replay = defineAdversary({
       }
     if (old.length < 256) old.push(...outgoing.slice(0, 1).map((send) => send.bytes));
     memory.set('old', old);
-    return [...outgoing, ...replays];
+    const counter = `replayed/${bank.chain.epoch}`;
+    const spent = (memory.get(counter) as number | undefined) ?? 0;
+    const sent = replays.slice(0, MAX_REPLAYS - spent);
+    memory.set(counter, spent + sent.length);
+    return [...outgoing, ...sent];
   },
 });
 
