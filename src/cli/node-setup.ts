@@ -66,7 +66,7 @@ import {
   partitionsFile,
 } from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
-import { loadSqlite } from '../node/sqlite/sqlite-store.js';
+import { loadSqlite } from '../node/storage/sqlite.js';
 import { BankStore } from '../node/storage/store.js';
 import { integerIn } from '../protocol/config/document-shapes.js';
 import type { Manifest } from '../protocol/config/manifest.js';
@@ -247,11 +247,14 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     expectNoCosigning(terms.postQuantum);
     if (terms.replication?.machine)
       usageError(`${file}: leave out "replication.machine": matching runs its own state machine`);
-    if (needsLog({ size: ids.length })) await loadSqlite();
+    if (needsLog({ size: ids.length })) loadSqlite();
   }
   const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
   const machine = terms.replication?.machine && beside(terms.replication.machine);
-  if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
+  if (machine) {
+    loadSqlite();
+    await loadMachine(machine);
+  }
   if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
   if (!terms.schema && (terms.epochs || !terms.replication))
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
@@ -296,7 +299,10 @@ function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSch
 async function joinConsortium(flags: InitFlags & { readonly machine?: string }): Promise<void> {
   const bank = expectName(flags.bank, '--bank');
   const machine = flags.machine && resolve(flags.machine);
-  if (machine) await Promise.all([loadMachine(machine), loadSqlite()]);
+  if (machine) {
+    loadSqlite();
+    await loadMachine(machine);
+  }
   const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
   const folder = new NewNodeFolder(flags, exchange);
   const suite = defaultSuite(await loadBls());

@@ -5,8 +5,6 @@ import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { ENGINE_NAMES } from '../../src/replication/setup.js';
 import { sweep } from '../sweep.js';
@@ -15,18 +13,6 @@ import type { ReplicasSaid } from './replicas-process.js';
 const ROOT = resolve(import.meta.dirname, '../..');
 /** Kills at random moments; 200 on each engine in `npm run test:long`. */
 const KILLS = sweep(2, 200);
-
-/** The package is optional, and built when it is installed: `npm install --no-save better-sqlite3@12`. */
-const isInstalled = await SqliteStore.open(':memory:').then(
-  (store) => {
-    store.close();
-    return true;
-  },
-  (error) => {
-    if (!isConcordatError(error, 'SQLITE_PACKAGE_MISSING')) throw error;
-    return false;
-  },
-);
 
 let folder: string;
 beforeAll(async () => {
@@ -49,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-describe.skipIf(!isInstalled)('replicas that are killed while operations flow', () => {
+describe('replicas that are killed while operations flow', () => {
   it.each(ENGINE_NAMES)(
     'lose nothing that a bank was told of, and do nothing twice: %s',
     { timeout: 120_000 + 10_000 * KILLS },

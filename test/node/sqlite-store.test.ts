@@ -1,25 +1,14 @@
-import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
+import { loadSqlite } from '../../src/node/storage/sqlite.js';
 import { MemoryStore, type OperationStore } from '../../src/replication/state/store.js';
 import { tally } from '../../src/sim/replication/payments.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
-
-/** The package is optional, and built when it is installed: `npm install --no-save better-sqlite3@12`. */
-const isInstalled = await SqliteStore.open(':memory:').then(
-  (store) => {
-    store.close();
-    return true;
-  },
-  (error) => {
-    if (!isConcordatError(error, 'SQLITE_PACKAGE_MISSING')) throw error;
-    return false;
-  },
-);
 
 let folder: string;
 let path: string;
@@ -38,7 +27,7 @@ const codeOfOpening = (): Promise<string> =>
     (error) => (isConcordatError(error) ? error.code : String(error)),
   );
 
-describe.skipIf(!isInstalled)('the store in an SQLite file', () => {
+describe('the store in an SQLite file', () => {
   it('says what to do about a file that was truncated', async () => {
     const store = await SqliteStore.open(path);
     store.transact(new Map([['node/0', new Uint8Array(40_000)]]));
@@ -97,15 +86,25 @@ describe.skipIf(!isInstalled)('the store in an SQLite file', () => {
     store.close();
   });
 
+  it('is one complete file once it is closed, and is locked again when it is reopened', async () => {
+    const store = await SqliteStore.open(path);
+    store.transact(new Map([['a/1', Uint8Array.of(1)]]));
+    store.sync();
+    store.close();
+    store.close();
+    expect(readdirSync(folder)).toEqual(['replica.db']);
+    const reopened = await SqliteStore.open(path);
+    expect(await codeOfOpening()).toBe('SQLITE_IN_USE');
+    expect(reopened.get('a/1')).toEqual(Uint8Array.of(1));
+    reopened.close();
+  });
+
   it('is refused while it is open, and when it is something else', async () => {
     const store = await SqliteStore.open(path);
     expect(await codeOfOpening()).toBe('SQLITE_IN_USE');
     store.close();
     expect(await codeOfOpening()).toBe('none');
-    const { default: Database } = (await import('better-sqlite3' as string)) as {
-      default: new (path: string) => { exec(sql: string): void; close(): void };
-    };
-    const other = new Database(join(folder, 'other.db'));
+    const other = new (loadSqlite().DatabaseSync)(join(folder, 'other.db'), { readOnly: false });
     other.exec('CREATE TABLE books (id)');
     other.close();
     path = join(folder, 'other.db');

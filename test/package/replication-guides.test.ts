@@ -4,7 +4,6 @@ import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { build } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { hasSqlite } from '../node/service/ledger-api.js';
 import { reservePort } from '../ports.js';
 import { blocksOf, textOf } from './documents.js';
 import { installForShell } from './shell.js';
@@ -18,49 +17,47 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.join('[^]*')}$`);
 }
 
-it.skipIf(!hasSqlite)(
-  'the commands of the guides to the log and to decisions print what they show, in one shell',
-  { timeout: 240_000 },
-  async ({ onTestFinished }) => {
-    build();
-    const folder = new Folder();
-    const env = installForShell(folder);
-    let guides = GUIDES;
-    for (const port of new Set(GUIDES.match(/\b74[08]\d\b/g)))
-      guides = guides.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), String(await reservePort()));
-    const blocks = blocksOf(guides);
-    for (const { language, title, code } of blocks) if (language !== 'sh' && title) folder.write(title, code);
-    const steps = blocks
-      .map((block, i) => ({
-        ...block,
-        shown: blocks[i + 1]?.language === 'text' ? blocks[i + 1]!.code : null,
-      }))
-      .filter(({ language }) => language === 'sh')
-      .sort((a, b) => Number(a.title === 'last') - Number(b.title === 'last'));
-    const script = steps.map(({ title, code }) => {
-      const commands = title === 'fails' ? `${code.trimEnd()} && exit 1 || [ $? = 1 ]\n` : code;
-      return `${commands}echo '${END_OF_BLOCK}'\n`;
-    });
+it('the commands of the guides to the log and to decisions print what they show, in one shell', {
+  timeout: 240_000,
+}, async ({ onTestFinished }) => {
+  build();
+  const folder = new Folder();
+  const env = installForShell(folder);
+  let guides = GUIDES;
+  for (const port of new Set(GUIDES.match(/\b74[08]\d\b/g)))
+    guides = guides.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), String(await reservePort()));
+  const blocks = blocksOf(guides);
+  for (const { language, title, code } of blocks) if (language !== 'sh' && title) folder.write(title, code);
+  const steps = blocks
+    .map((block, i) => ({
+      ...block,
+      shown: blocks[i + 1]?.language === 'text' ? blocks[i + 1]!.code : null,
+    }))
+    .filter(({ language }) => language === 'sh')
+    .sort((a, b) => Number(a.title === 'last') - Number(b.title === 'last'));
+  const script = steps.map(({ title, code }) => {
+    const commands = title === 'fails' ? `${code.trimEnd()} && exit 1 || [ $? = 1 ]\n` : code;
+    return `${commands}echo '${END_OF_BLOCK}'\n`;
+  });
 
-    const shell = spawn('bash', ['-ec', script.join('')], { cwd: folder.path, env, detached: true });
-    /** Kills the shell's process group, which includes the nodes that a failed script has left running. */
-    const killAll = (): void => {
-      try {
-        process.kill(-shell.pid!, 'SIGKILL');
-      } catch {
-        // The group has already ended.
-      }
-    };
-    onTestFinished(() => {
-      killAll();
-      folder.remove();
-    });
-    const [stdout, stderr] = [text(shell.stdout), text(shell.stderr)];
-    const [code] = await once(shell, 'exit');
+  const shell = spawn('bash', ['-ec', script.join('')], { cwd: folder.path, env, detached: true });
+  /** Kills the shell's process group, which includes the nodes that a failed script has left running. */
+  const killAll = (): void => {
+    try {
+      process.kill(-shell.pid!, 'SIGKILL');
+    } catch {
+      // The group has already ended.
+    }
+  };
+  onTestFinished(() => {
     killAll();
-    expect(code, `${await stdout}${await stderr}`).toBe(0);
-    const printed = (await stdout).split(`${END_OF_BLOCK}\n`);
-    expect(steps.filter(({ shown }) => shown)).toHaveLength(3);
-    for (const [i, { shown }] of steps.entries()) if (shown) expect(printed[i]).toMatch(patternOf(shown));
-  },
-);
+    folder.remove();
+  });
+  const [stdout, stderr] = [text(shell.stdout), text(shell.stderr)];
+  const [code] = await once(shell, 'exit');
+  killAll();
+  expect(code, `${await stdout}${await stderr}`).toBe(0);
+  const printed = (await stdout).split(`${END_OF_BLOCK}\n`);
+  expect(steps.filter(({ shown }) => shown)).toHaveLength(3);
+  for (const [i, { shown }] of steps.entries()) if (shown) expect(printed[i]).toMatch(patternOf(shown));
+});

@@ -22,8 +22,8 @@ import { hasMatchingStore } from '../matching/store.js';
 import { expectCanSucceed, expectMatchingManifest, isMatching } from '../matching/terms.js';
 import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
-import { loadSqlite } from '../sqlite/sqlite-store.js';
 import { expectBaseStore } from '../storage/base-store.js';
+import { loadSqlite } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
 import { basesPath } from '../storage/store.js';
 import {

@@ -1,5 +1,6 @@
 /**
- * A store for replicated operations in an SQLite file. It needs the optional package `better-sqlite3` 12.
+ * A store for replicated operations in an SQLite file. Before Node.js 22.13 it needs the optional package
+ * `@photostructure/sqlite`.
  *
  * @module concordat/sqlite
  * @categoryDescription Stores

@@ -1,5 +1,14 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
+import {
+  type Database,
+  inTransaction,
+  isBusy,
+  isDamage,
+  loadSqlite,
+  plainBytes,
+  type Statement,
+} from '../storage/sqlite.js';
 
 /**
  * The errors from opening an SQLite store.
@@ -7,7 +16,7 @@ import type { DurableEntries, ReplicaStore } from '../../replication/state/store
  * @experimental
  */
 export type SqliteError =
-  /** The optional package is missing, or not built for this machine. */
+  /** This Node.js has no SQLite, and the optional package that replaces it is missing. */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
   /** Another process has the file open. Two replicas with one state would contradict each other. */
   | { readonly code: 'SQLITE_IN_USE'; readonly path: string }
@@ -16,37 +25,23 @@ export type SqliteError =
   /** The file is a database of another application, or of another version of this one. */
   | { readonly code: 'SQLITE_FOREIGN'; readonly path: string };
 
-/** The part of `better-sqlite3` that this file uses. */
-interface Database {
-  prepare(sql: string): Statement;
-  pragma(text: string, options?: { readonly simple: boolean }): unknown;
-  exec(sql: string): void;
-  transaction<A extends unknown[]>(
-    action: (...values: A) => void,
-  ): { readonly immediate: (...values: A) => void };
-  close(): void;
-}
-interface Statement {
-  get(...values: readonly unknown[]): unknown;
-  all(...values: readonly unknown[]): unknown[];
-  run(...values: readonly unknown[]): unknown;
-  pluck(): Statement;
-}
-
-const INSTALL = 'npm install better-sqlite3@12';
 /** "CcdR" in ASCII, which distinguishes the file from the databases of other applications. */
 const APPLICATION_ID = 0x43636452;
 const VERSION = 3;
 /** The pages of 4 kB after which SQLite copies its own write-ahead log into the file, with three syncs. */
 const WAL_PAGES = 4000;
+/** The size of SQLite's page cache. */
+const CACHE_KB = 16_000;
 
-const toUint8Array = (bytes: unknown): Uint8Array => {
-  const { buffer, byteOffset, length } = bytes as Uint8Array;
-  return new Uint8Array(buffer, byteOffset, length);
-};
+const TABLES = `
+  CREATE TABLE file.state (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
+  CREATE TABLE file.log (number INTEGER PRIMARY KEY, name TEXT NOT NULL, entry BLOB NOT NULL);
+  PRAGMA file.application_id = ${APPLICATION_ID};
+  PRAGMA file.user_version = ${VERSION};`;
 
 /**
- * Stores a replica's state and logs in one SQLite file, using the optional package `better-sqlite3` 12.
+ * Stores a replica's state and logs in one SQLite file. Before Node.js 22.13 it needs the optional package
+ * `@photostructure/sqlite`.
  *
  * A transaction survives the death of the process once it returns, and a power failure after the next
  * {@link SqliteStore.sync}, provided that the disk honours syncs. The
@@ -68,16 +63,15 @@ export class SqliteStore implements ReplicaStore {
   readonly #names: Statement;
   readonly #put: Statement;
   readonly #remove: Statement;
-  readonly #inTransaction: (action: () => void) => void;
+  #isOpen = true;
 
   private constructor(private readonly database: Database) {
-    this.#get = database.prepare('SELECT value FROM state WHERE name = ?').pluck();
-    this.#names = database
-      .prepare('SELECT name FROM state WHERE name >= ? AND name < ? ORDER BY name LIMIT ?')
-      .pluck();
+    this.#get = database.prepare('SELECT value FROM state WHERE name = ?');
+    this.#names = database.prepare(
+      'SELECT name AS value FROM state WHERE name >= ? AND name < ? ORDER BY name LIMIT ?',
+    );
     this.#put = database.prepare('INSERT OR REPLACE INTO state (name, value) VALUES (?, ?)');
     this.#remove = database.prepare('DELETE FROM state WHERE name = ?');
-    this.#inTransaction = database.transaction((action: () => void) => action()).immediate;
   }
 
   /**
@@ -85,20 +79,19 @@ export class SqliteStore implements ReplicaStore {
    * @throws {@link SqliteError}, or an error of SQLite
    */
   static async open(path: string): Promise<SqliteStore> {
-    const Database = await loadSqlite();
-    const database = new Database(path, { timeout: 0 });
+    const { DatabaseSync } = loadSqlite();
+    const database = new DatabaseSync(':memory:', { readOnly: false });
     try {
-      prepare(database, path);
+      attachFile(database, path);
       return new SqliteStore(database);
     } catch (error) {
-      database.close();
-      const code = String((error as { readonly code?: string }).code);
-      if (code === 'SQLITE_BUSY')
+      closeFile(database);
+      if (isBusy(error))
         throw sqliteError(
           { code: 'SQLITE_IN_USE', path },
           `${path} is open in another process, so this would be a second copy of the replica`,
         );
-      if (!/^SQLITE_(CORRUPT|NOTADB)/.test(code)) throw error;
+      if (!isDamage(error)) throw error;
       throw sqliteError(
         { code: 'SQLITE_DAMAGED', path },
         `${path} is truncated or damaged: move it and its -wal file away, and start once with --log lost (in the library, log: 'lost')`,
@@ -108,16 +101,16 @@ export class SqliteStore implements ReplicaStore {
   }
 
   get(name: string): Uint8Array | null {
-    const value = this.#get.get(name);
-    return value === undefined ? null : toUint8Array(value);
+    const row = this.#get.get(name);
+    return row ? plainBytes(row.value) : null;
   }
 
   names(from: string, to: string, limit: number): readonly string[] {
-    return this.#names.all(from, to, limit) as string[];
+    return this.#names.all(from, to, limit).map(({ value }) => value as string);
   }
 
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void {
-    this.#inTransaction(() => {
+    inTransaction(this.database, () => {
       for (const [name, value] of changes)
         if (value === null) this.#remove.run(name);
         else this.#put.run(name, value);
@@ -125,7 +118,7 @@ export class SqliteStore implements ReplicaStore {
   }
 
   log(name: string): DurableEntries {
-    const read = this.database.prepare('SELECT entry FROM log WHERE name = ? ORDER BY number').pluck();
+    const read = this.database.prepare('SELECT entry AS value FROM log WHERE name = ? ORDER BY number');
     const insert = this.database.prepare('INSERT INTO log (name, entry) VALUES (?, ?)');
     const clear = this.database.prepare('DELETE FROM log WHERE name = ?');
     const append = (entries: readonly Uint8Array[]): void => {
@@ -133,13 +126,13 @@ export class SqliteStore implements ReplicaStore {
     };
     return {
       get entries() {
-        return read.all(name).map(toUint8Array);
+        return read.all(name).map(({ value }) => plainBytes(value));
       },
       append: (entries) => {
-        if (entries.length > 0) this.#inTransaction(() => append(entries));
+        if (entries.length > 0) inTransaction(this.database, () => append(entries));
       },
       replace: (entries) =>
-        this.#inTransaction(() => {
+        inTransaction(this.database, () => {
           clear.run(name);
           append(entries);
         }),
@@ -150,73 +143,63 @@ export class SqliteStore implements ReplicaStore {
     // SQLite has no call that only syncs. A commit under FULL syncs its whole write-ahead log, so this commits a
     // write that changes nothing.
     this.database.exec(
-      `PRAGMA synchronous = FULL; PRAGMA user_version = ${VERSION}; PRAGMA synchronous = NORMAL`,
+      `PRAGMA file.synchronous = FULL; PRAGMA file.user_version = ${VERSION}; PRAGMA file.synchronous = NORMAL`,
     );
   }
 
   /** The file's size in bytes. Freed pages are reused before it grows. */
   get bytes(): number {
-    const pragma = (name: string): number => this.database.pragma(name, { simple: true }) as number;
-    return pragma('page_count') * pragma('page_size');
+    return readPragma(this.database, 'page_count') * readPragma(this.database, 'page_size');
   }
 
-  /** Closes the file, which another process may then open. */
+  /** Closes the file, which another process may then open. Closing twice does nothing. */
   close(): void {
-    this.database.close();
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    closeFile(this.database);
   }
 }
 
 /**
- * Loads the optional package.
- * @throws `SQLITE_PACKAGE_MISSING`
+ * Attaches the file to an empty database under the name `file`, locks it, and creates its tables if it has none.
+ *
+ * The file is attached, and not opened directly, so that {@link closeFile} can release it at once. The package for
+ * Node.js 20 keeps the main file of a closed connection locked until the garbage collector has freed its statements.
  */
-export async function loadSqlite(): Promise<new (path: string, options: object) => Database> {
-  // A variable hides the import from the compiler, so neither the package nor its types need to be installed.
-  const name: string = 'better-sqlite3';
-  try {
-    const { default: Database } = (await import(name)) as {
-      readonly default: new (path: string, options: object) => Database;
-    };
-    new Database(':memory:', {}).close();
-    return Database;
-  } catch (cause) {
-    throw sqliteError(
-      { code: 'SQLITE_PACKAGE_MISSING', install: INSTALL },
-      `this store needs a package: ${INSTALL}`,
-      cause,
-    );
-  }
-}
-
-function prepare(database: Database, path: string): void {
-  // The lock is held from the first write until the file is closed, which keeps other processes out.
-  database.pragma('locking_mode = EXCLUSIVE');
-  database.pragma('journal_mode = WAL');
+function attachFile(database: Database, path: string): void {
+  // The lock is held from the first access until the file is closed, which keeps other processes out.
+  database.exec('PRAGMA locking_mode = EXCLUSIVE');
+  database.prepare('ATTACH ? AS file').run(path);
   // Under NORMAL a commit does not wait for the disk. A power failure can lose the last commits, but no others.
-  database.pragma('synchronous = NORMAL');
-  database.pragma(`wal_autocheckpoint = ${WAL_PAGES}`);
-  const tables = database.prepare('SELECT count(*) FROM sqlite_master').pluck().get();
-  const [application, version] = ['application_id', 'user_version'].map((name) =>
-    database.pragma(name, { simple: true }),
-  );
-  if (tables !== 0 && (application !== APPLICATION_ID || version !== VERSION))
+  database.exec(`
+    PRAGMA file.journal_mode = WAL;
+    PRAGMA file.synchronous = NORMAL;
+    PRAGMA file.cache_size = -${CACHE_KB};
+    PRAGMA wal_autocheckpoint = ${WAL_PAGES};`);
+  const isEmpty = database.prepare('SELECT count(*) AS value FROM file.sqlite_schema').get()?.value === 0;
+  if (isEmpty) inTransaction(database, () => database.exec(TABLES));
+  if (
+    readPragma(database, 'application_id') !== APPLICATION_ID ||
+    readPragma(database, 'user_version') !== VERSION
+  )
     throw sqliteError(
       { code: 'SQLITE_FOREIGN', path },
       `${path} is not a store of this version of concordat`,
     );
-  if (tables === 0)
-    database
-      .transaction(() => {
-        database
-          .prepare('CREATE TABLE state (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID')
-          .run();
-        database
-          .prepare('CREATE TABLE log (number INTEGER PRIMARY KEY, name TEXT NOT NULL, entry BLOB NOT NULL)')
-          .run();
-        database.pragma(`application_id = ${APPLICATION_ID}`);
-        database.pragma(`user_version = ${VERSION}`);
-      })
-      .immediate();
+}
+
+function closeFile(database: Database): void {
+  try {
+    database.exec('DETACH file');
+  } catch {
+    // The file could not be attached.
+  }
+  database.close();
+}
+
+/** Returns the value of a numeric pragma of the file. */
+function readPragma(database: Database, name: string): number {
+  return Object.values(database.prepare(`PRAGMA file.${name}`).get()!)[0] as number;
 }
 
 function sqliteError(detail: SqliteError, message: string, cause?: unknown): ConcordatError<SqliteError> {

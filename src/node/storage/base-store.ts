@@ -7,7 +7,6 @@
  */
 
 import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { crc32 } from 'node:zlib';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -16,6 +15,7 @@ import { PagedBaseStore } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { systemCode, throwLogError } from './log-error.js';
+import { type Database, inTransaction, isDamage, loadSqlite, plainBytes } from './sqlite.js';
 
 /** A store of bases in an open file. */
 export interface StoredBases extends BaseStore {
@@ -23,26 +23,9 @@ export interface StoredBases extends BaseStore {
   close(): void;
 }
 
-/** The part of `node:sqlite` that this file uses. */
-interface Sqlite {
-  readonly DatabaseSync: new (path: string, options: { readonly readOnly: boolean }) => Database;
-}
-interface Database {
-  prepare(sql: string): Statement;
-  exec(sql: string): void;
-  close(): void;
-}
-type Parameter = number | Uint8Array;
-interface Statement {
-  get(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown } | undefined;
-  all(...values: Parameter[]): { readonly value: unknown }[];
-  run(...values: Parameter[]): unknown;
-}
-
 /** "CcdB" in ASCII, which distinguishes the file from the databases of other applications. */
 const APPLICATION_ID = 0x43636442;
 const FILE_VERSION = 1;
-const INSTALL = 'npm install @photostructure/sqlite@1.2.1';
 
 const SETTINGS = `
   PRAGMA busy_timeout = 10000;
@@ -61,50 +44,9 @@ const TABLES = `
   CREATE TABLE pages (id INTEGER PRIMARY KEY, checksum INTEGER NOT NULL, value BLOB NOT NULL);
   CREATE TABLE names (name BLOB PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID;`;
 
-/** Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to Node.js 20. */
-function loadSqlite(): Sqlite {
-  try {
-    return createRequire(import.meta.url)('@photostructure/sqlite') as Sqlite;
-  } catch (cause) {
-    const builtIn = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
-    if (builtIn) return builtIn;
-    throw new ConcordatError(
-      { code: 'SQLITE_PACKAGE_MISSING', install: INSTALL },
-      `a node stores its table in SQLite, which this Node.js lacks: use Node.js 22.13 or newer, or run ${INSTALL}`,
-      { cause },
-    );
-  }
-}
-
-/** Returns a plain array, because the `slice` of a `Buffer` does not copy. */
-function plainBytes(value: unknown): Uint8Array {
-  const { buffer, byteOffset, length } = value as Uint8Array;
-  return new Uint8Array(buffer, byteOffset, length);
-}
-
-function inTransaction<T>(database: Database, write: () => T): T {
-  database.exec('BEGIN IMMEDIATE');
-  try {
-    const result = write();
-    database.exec('COMMIT');
-    return result;
-  } catch (error) {
-    try {
-      database.exec('ROLLBACK');
-    } catch {
-      // After some failures, such as a full disk, SQLite has rolled back already. The first error is the cause.
-    }
-    throw error;
-  }
-}
-
 /** Returns the CRC-32 of a page. It starts from the page's id, so that a page in another's place fails too. */
 const checksumOf = (space: number, key: number, bytes: Uint8Array): number =>
   crc32(bytes, (Math.imul(space, 0x9e3779b1) ^ key) >>> 0);
-
-/** Returns the primary result code of an error of SQLite, and 0 for any other error. */
-const resultCodeOf = (error: unknown): number =>
-  ((error as { errcode?: number } | null)?.errcode ?? 0) & 0xff;
 
 const damageMarkOf = (path: string): string => `${path}-damaged`;
 
@@ -132,12 +74,12 @@ function setAside(path: string): void {
 }
 
 function pagesIn(database: Database, path: string): PageStore {
-  /** Runs statements, and takes `SQLITE_CORRUPT` and `SQLITE_NOTADB` for damage. Every write is in a transaction. */
+  /** Runs statements, and marks the store if SQLite finds damage. Every write is in a transaction. */
   const watched = <T>(run: () => T): T => {
     try {
       return run();
     } catch (error) {
-      if ([11, 26].includes(resultCodeOf(error))) throwDamaged(path, error);
+      if (isDamage(error)) throwDamaged(path, error);
       throw error;
     }
   };
@@ -213,12 +155,6 @@ export function expectBaseStore(path: string, format: WireRecordFormat): void {
 /** Deletes a file of bases that no process writes, with the files beside it. */
 export function removeBaseStore(path: string): void {
   for (const suffix of ['', '-wal', '-shm', '-damaged']) rmSync(path + suffix, { force: true });
-}
-
-/** Returns whether an error, or one of its causes, is SQLite's `SQLITE_IOERR` or `SQLITE_FULL`. */
-export function isDiskFailure(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return [10, 13].includes(resultCodeOf(error)) || isDiskFailure(error.cause);
 }
 
 /** The path for which SQLite creates a private temporary file without a name, which not even a crash leaves behind. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Api, COUNTING_MACHINE, hasSqlite } from '../../node/service/ledger-api.js';
+import { Api, COUNTING_MACHINE } from '../../node/service/ledger-api.js';
 import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build, ROOT } from '../built.js';
@@ -143,7 +143,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
   });
 });
 
-describe.skipIf(!hasSqlite)('a consortium with a replicated log and no table', () => {
+describe('a consortium with a replicated log and no table', () => {
   it('removes a bank, and takes it back with new keys and an empty store', { timeout: 300_000 }, async () => {
     const [http, ...addresses] = await freeAddresses(5);
     const banks = Object.fromEntries([...'abcd'].map((bank, i) => [bank, addresses[i]]));

@@ -12,7 +12,6 @@ import { connectSigner } from '../../../src/node/signer/connect.js';
 import { decisionService } from '../../../src/node/signer/decision-service.js';
 import type { SignerOptions } from '../../../src/node/signer/options.js';
 import { replicaService } from '../../../src/node/signer/replica-service.js';
-import { SqliteStore } from '../../../src/node/sqlite/sqlite-store.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
@@ -30,8 +29,6 @@ const hasToken =
   process.env.SOFTHSM2_MODULE !== undefined ||
   (existsSync(MODULE) &&
     (await endOf(Token.open({ module: '/none', label: '', pin: '' }))) === 'TOKEN_FAILED');
-const hasSqlite =
-  (await endOf(SqliteStore.open(':memory:').then((store) => store.close()))) !== 'SQLITE_PACKAGE_MISSING';
 
 const { suite } = base;
 const random = new Random(1);
@@ -134,7 +131,7 @@ describe('concordat signer', () => {
       expect(await stderr).toMatch(/^listening/);
     }));
 
-  it.skipIf(!hasSqlite)('runs the services of the guide, as they stand there', () =>
+  it('runs the services of the guide, as they stand there', () =>
     inWorld(fixture, async (world) => {
       const { folder } = world;
       const permit = () => true;
@@ -178,8 +175,7 @@ describe('concordat signer', () => {
       const document = decisionDocument(fixture.manifest, (await host.decision(vote.id))!);
       expect(verifyDecision(fixture.manifest, document).outcome).toBe('approved');
       expect(await stop('SIGTERM')).toBe(0);
-    }),
-  );
+    }));
 
   it.skipIf(!hasToken)('seals an epoch with the identity key in SoftHSM, and no keystore', () =>
     inWorld(fixture, async (world) => {

@@ -29,7 +29,7 @@ import { manifestDocument, readSeal, sealDocument } from '../../../src/protocol/
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
 import { build, ROOT } from '../../cli/built.js';
-import { COUNTING_MACHINE, hasSqlite } from '../service/ledger-api.js';
+import { COUNTING_MACHINE } from '../service/ledger-api.js';
 import { BANKS, founded, freeAddresses, KEYS, MANIFEST, PASSWORD, suite, until } from '../service/world.js';
 import { EmbeddedWorld, ROWS, schema } from './embedded-world.js';
 
@@ -197,7 +197,7 @@ describe('an embedded bank', () => {
     await expect(log.submit(operations)).rejects.toMatchObject({ code: 'BANK_CLOSED' });
   }
 
-  it.runIf(hasSqlite)('submits operations to the replicated log, and takes decisions', async () => {
+  it('submits operations to the replicated log, and takes decisions', async () => {
     await world.configure({ replication: { machine: '../machine.mjs' } });
     world.write('machine.mjs', COUNTING_MACHINE);
     await world.open(BANKS);

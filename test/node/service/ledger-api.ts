@@ -1,12 +1,3 @@
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { loadSqlite } from '../../../src/node/sqlite/sqlite-store.js';
-
-/** Whether the optional package is installed: `npm install --no-save better-sqlite3@12`. */
-export const hasSqlite = await loadSqlite().then(
-  () => true,
-  (error) => (isConcordatError(error, 'SQLITE_PACKAGE_MISSING') ? false : Promise.reject(error)),
-);
-
 /**
  * The source of a state machine that counts how often each operation is executed, under `count/ID`. Its result
  * is the operation's position in the whole order. Operations of the kind `padding` only take up space.

@@ -6,7 +6,7 @@ import type { ReplicationAccess } from '../../../src/node/operator/replication-a
 import { genesisConfiguration, nextConfiguration } from '../../../src/node/service/reconfiguration.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
+import { COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, founded, KEYS, newKeys, suite, World } from './world.js';
 
 const LOG = { replication: { machine: '../machine.mjs' } };
@@ -34,7 +34,7 @@ async function switched(banks: string, from: number): Promise<void> {
   }
 }
 
-describe.skipIf(!hasSqlite)('nodes with a replicated log', { timeout: 240_000 }, () => {
+describe('nodes with a replicated log', { timeout: 240_000 }, () => {
   beforeEach(() => {
     world = new World();
     world.write('machine.mjs', COUNTING_MACHINE);

@@ -8,11 +8,12 @@ import { type OperatorServer, serveOperator } from '../../../src/node/operator/s
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
-import * as sqlite from '../../../src/node/sqlite/sqlite-store.js';
+import { SqliteStore } from '../../../src/node/sqlite/sqlite-store.js';
+import * as sqlite from '../../../src/node/storage/sqlite.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
 import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
-import { Api, type ApiResponse, COUNTING_MACHINE, hasSqlite } from './ledger-api.js';
+import { Api, type ApiResponse, COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, founded, KEYS, MANIFEST, newKeys, until, World } from './world.js';
 
 const TOKEN = 'b2'.repeat(32);
@@ -53,7 +54,7 @@ class Nodes extends World {
 
 const refusal = ({ status, body }: ApiResponse): string => `${status} ${body.code}`;
 
-describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
+describe('the API of the replicated log', () => {
   const world = new Nodes();
   let api: Api;
   const submit = (body: unknown, key = 'key') =>
@@ -187,15 +188,12 @@ describe.skipIf(!hasSqlite)('the API of the replicated log', () => {
   it('waits out a full disk, and then goes on by itself', async () => {
     await world.halt(['d']);
     let isFull = false;
-    const { log } = sqlite.SqliteStore.prototype;
+    const { log } = SqliteStore.prototype;
     const expectSpace = (): void => {
-      if (isFull) throw Object.assign(new Error('database or disk is full'), { code: 'SQLITE_FULL' });
+      if (isFull) throw Object.assign(new Error('database or disk is full'), { errcode: 13 });
     };
     // Only the store of the bank that restarts opens its log again.
-    vi.spyOn(sqlite.SqliteStore.prototype, 'log').mockImplementation(function (
-      this: sqlite.SqliteStore,
-      name,
-    ) {
+    vi.spyOn(SqliteStore.prototype, 'log').mockImplementation(function (this: SqliteStore, name) {
       expectSpace();
       const real = log.call(this, name);
       const append: typeof real.append = (entries) => {
@@ -338,43 +336,35 @@ describe('a node with replication', () => {
     expect(refusal(await world.apis.a!.post('/decisions', FEE))).toBe('409 DECISION_VOTES_LOST');
   });
 
-  it.skipIf(!hasSqlite)(
-    'asks why its replica has no store, and can add one to a bank that has run',
-    async () => {
-      await world.configure();
-      await world.start(['a'], { log: 'new' });
-      expect(refusal(await world.apis.a!.request('/decisions'))).toBe('404 NOT_FOUND');
-      await world.halt();
-      world.alter('a/node.json', LOG);
-      expect(await problems({})).toEqual(
-        only(/replica\.sqlite is missing or empty: .*--log new .*--log lost/),
-      );
-      await world.start(['a'], { log: 'new' });
-      expect((await world.apis.a!.post('/decisions', FEE)).status).toBe(200);
-      expect(await problems({})).toEqual([]);
-    },
-  );
+  it('asks why its replica has no store, and can add one to a bank that has run', async () => {
+    await world.configure();
+    await world.start(['a'], { log: 'new' });
+    expect(refusal(await world.apis.a!.request('/decisions'))).toBe('404 NOT_FOUND');
+    await world.halt();
+    world.alter('a/node.json', LOG);
+    expect(await problems({})).toEqual(only(/replica\.sqlite is missing or empty: .*--log new .*--log lost/));
+    await world.start(['a'], { log: 'new' });
+    expect((await world.apis.a!.post('/decisions', FEE)).status).toBe(200);
+    expect(await problems({})).toEqual([]);
+  });
 
-  it.skipIf(!hasSqlite)(
-    'answers 429 once too many submissions wait, and does not keep that one',
-    async () => {
-      await world.configure(LOG);
-      await world.start(['a'], { log: 'new' });
-      const api = world.apis.a!;
-      const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
-      // Nothing is ordered without a quorum, and each of these atomic submissions takes a batch.
-      const pair = Array(2).fill({ kind: 'padding', payload: new Uint8Array(0) });
-      let refused = 0;
-      await until(() => {
-        for (let i = 0; i < BATCH_WINDOW; i++) replica!.submit(pair).catch(() => refused++);
-        return refused > 2 * BATCH_WINDOW;
-      });
-      expect(refusal(await api.count('extra', '?waitMs=5000'))).toBe('429 TOO_MANY_SUBMISSIONS');
-      expect((await api.request('/log/operations/extra')).body).toEqual({ status: 'unknown' });
-    },
-  );
+  it('answers 429 once too many submissions wait, and does not keep that one', async () => {
+    await world.configure(LOG);
+    await world.start(['a'], { log: 'new' });
+    const api = world.apis.a!;
+    const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
+    // Nothing is ordered without a quorum, and each of these atomic submissions takes a batch.
+    const pair = Array(2).fill({ kind: 'padding', payload: new Uint8Array(0) });
+    let refused = 0;
+    await until(() => {
+      for (let i = 0; i < BATCH_WINDOW; i++) replica!.submit(pair).catch(() => refused++);
+      return refused > 2 * BATCH_WINDOW;
+    });
+    expect(refusal(await api.count('extra', '?waitMs=5000'))).toBe('429 TOO_MANY_SUBMISSIONS');
+    expect((await api.request('/log/operations/extra')).body).toEqual({ status: 'unknown' });
+  });
 
-  it.skipIf(!hasSqlite)('says what to do about a truncated store', async () => {
+  it('says what to do about a truncated store', async () => {
     await world.configure(LOG);
     await world.start(['a'], { log: 'new' });
     await world.halt();
@@ -391,7 +381,7 @@ describe('a node with replication', () => {
   });
 
   it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
-    const load = vi.spyOn(sqlite, 'loadSqlite').mockResolvedValue(null as never);
+    const load = vi.spyOn(sqlite, 'loadSqlite');
     await world.configure({ ...LOG, keys: { signer: 'socket' } });
     expect(await problems()).toEqual(only(/^replication: needs keys.keystore; with a remote signer/));
     await world.configure({ data: undefined });
@@ -413,9 +403,9 @@ describe('a node with replication', () => {
     chmodSync(world.at('machine.mjs'), 0o666);
     expect(await problems()).toEqual(only(/^replication.machine: .*anybody may change it/));
     chmodSync(world.at('machine.mjs'), 0o644);
-    load.mockRejectedValue(
-      new ConcordatError({ code: 'SQLITE_PACKAGE_MISSING' }, 'npm install better-sqlite3@12'),
-    );
-    expect(await problems()).toEqual(['replication: npm install better-sqlite3@12']);
+    load.mockImplementation(() => {
+      throw new ConcordatError({ code: 'SQLITE_PACKAGE_MISSING' }, 'install SQLite');
+    });
+    expect(await problems()).toContain('replication: install SQLite');
   });
 });

@@ -3,7 +3,7 @@ import { defineSchema } from '../../../../src/data/schema/schema-json.js';
 import { secureTransport } from '../../../../src/node/transport/pipe/secure-transport.js';
 import { manifestDocument } from '../../../../src/protocol/seal/documents.js';
 import { EmbeddedWorld, ROWS } from '../../bank/embedded-world.js';
-import { COUNTING_MACHINE, hasSqlite } from '../../service/ledger-api.js';
+import { COUNTING_MACHINE } from '../../service/ledger-api.js';
 import { BANKS, founded, KEYS } from '../../service/world.js';
 import { Broker, meddling } from './broker.js';
 
@@ -14,7 +14,7 @@ it('banks on a meddling relay seal epochs before and after a change of manifest'
     world.remove();
   });
   // With a replicated log, the links of both manifests run side by side during the change.
-  const replication = hasSqlite ? { machine: '../machine.mjs' } : undefined;
+  const replication = { machine: '../machine.mjs' };
   await world.configure({ transport: 'custom', listen: undefined, peers: undefined, replication });
   world.write('machine.mjs', COUNTING_MACHINE);
   const broker = new Broker(meddling);
