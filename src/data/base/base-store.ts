@@ -187,7 +187,7 @@ export class PagedBaseStore implements BaseStore {
           if (number > writer.leaves && leaf) throw new WrongBase();
           if (leaf) writer.set(number, leaf);
         }
-        // The new blocks reuse the room of the staged ones.
+        // The new blocks reuse the space of the staged ones.
         this.#pages.delete(STAGING, block);
       }
       const state = writer.leaves > 0 ? writer.finish() : null;

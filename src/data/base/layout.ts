@@ -63,7 +63,7 @@ export function leavesInBlock(page: Uint8Array): Uint8Array[] {
   return leaves;
 }
 
-/** Decodes a block. The leaves are views of the page, and `hashes` has room for a full block. */
+/** Decodes a block. The leaves are views of the page, and `hashes` has space for a full block. */
 export function decodeBlock(page: Uint8Array): Block {
   const leaves = leavesInBlock(page);
   const hashes = new Uint8Array(HASH_LENGTH * BLOCK_LEAVES);

@@ -15,6 +15,7 @@ import { completeOperation, type OperationInput } from '../../replication/operat
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { ScanOptions } from '../../replication/operations/state-machine.js';
 import type { StateItem } from '../../replication/state/node.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import type { NodeOprf, OprfEvent } from '../oprf/types.js';
 import type { HostedDecision } from '../replication/decision-host.js';
 import type { StoredBases } from '../storage/base-store.js';
@@ -82,7 +83,7 @@ type EpochEvent =
  */
 export class RemoteSignerNode {
   /** The end of the work that has been queued. The queue keeps outputs in order while a base is copied. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   private constructor(
     private readonly options: RemoteSignerNodeOptions,
@@ -137,7 +138,7 @@ export class RemoteSignerNode {
   /** Returns the bank's progress and the evidence that it holds, once all earlier outputs have been passed on. */
   async status(): Promise<SignerStatus> {
     const status = await this.#epochs<SignerStatus>({ type: 'status' });
-    await this.#queue;
+    await this.#queue.settled();
     return status;
   }
 
@@ -149,7 +150,7 @@ export class RemoteSignerNode {
   /** Returns the base of an epoch. Returns null if it is not the first unsealed one, or the signer is fetching the base. */
   async baseOf(epoch: number): Promise<Base | null> {
     const { next, base } = await this.status();
-    return next.epoch === epoch && base ? this.#inTurn(() => this.#copy(base)) : null;
+    return next.epoch === epoch && base ? this.#queue.run(() => this.#copy(base)) : null;
   }
 
   /** Deletes the copies that were stored before the base with this root. The signer prunes its own bases. */
@@ -167,7 +168,7 @@ export class RemoteSignerNode {
     const { epoch = null, run = null, overrideSets = [] } = options;
     const request = { type: 'reconcile' as const, claims, epoch, run, overrideSets: [...overrideSets] };
     const sealed = await this.#epochs<SignerSealedOutput>(request);
-    return this.#inTurn(() => this.#withBase(sealed));
+    return this.#queue.run(() => this.#withBase(sealed));
   }
 
   /** Like {@link Node.oprf}. The signer holds the key share, the usage counts and the cached elements. */
@@ -219,7 +220,7 @@ export class RemoteSignerNode {
    */
   async latest(): Promise<SealedOutput | null> {
     const sealed = await this.#epochs<SignerSealedOutput | null>({ type: 'latest' });
-    return sealed && this.#inTurn(() => this.#withBase(sealed));
+    return sealed && this.#queue.run(() => this.#withBase(sealed));
   }
 
   /** Like {@link Node.signReconfiguration}. The signer's operator must have configured this successor. */
@@ -308,23 +309,14 @@ export class RemoteSignerNode {
     try {
       await this.options.signer.close();
     } finally {
-      await this.#queue;
+      await this.#queue.settled();
       this.storedBases.close();
       await this.options.transport.stop();
     }
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(work);
-    this.#queue = done.then(
-      () => {},
-      () => {},
-    );
-    return done;
-  }
-
   #inBackground(work: () => Promise<void>): void {
-    this.#inTurn(work).catch((error) => this.options.onFailure?.(error));
+    this.#queue.run(work).catch((error) => this.options.onFailure?.(error));
   }
 
   #copy(summary: BaseSummary): Promise<Base | null> {

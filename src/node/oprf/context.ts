@@ -1,4 +1,5 @@
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import type { FileSystem } from '../storage/file-system.js';
 import type { OprfJobPool } from './job-pool.js';
 import type { OprfEvent, OprfOptions } from './types.js';
@@ -47,12 +48,8 @@ export class TaskTracker {
 
   /** Returns a function that runs asynchronous steps one after another. */
   serializer(): <T>(step: () => T | Promise<T>) => Promise<T> {
-    let last: Promise<unknown> = Promise.resolve();
-    return (step) => {
-      const next = last.then(() => (this.failure ? Promise.reject(this.failure) : step()));
-      last = next;
-      return this.track(next);
-    };
+    const queue = new SerialQueue();
+    return (step) => this.track(queue.run(() => (this.failure ? Promise.reject(this.failure) : step())));
   }
 
   async settled(): Promise<void> {

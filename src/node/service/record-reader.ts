@@ -8,6 +8,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { usageError } from '../../system/errors.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
@@ -80,8 +81,8 @@ export class RecordReader {
   readonly #exports: ExportReader;
   #fed: FedTable | null = null;
   #controller: AbortController | null = null;
-  /** The end of the last read of `data.source`. Such reads cannot be aborted, and each builds on the last. */
-  #exportRead: Promise<void> = Promise.resolve();
+  /** The reads of `data.source`. They cannot be aborted, and each builds on the last. */
+  readonly #exportReads = new SerialQueue();
   /** The latest epoch and base. A read that outlasts its epoch makes its claims against that base. */
   #epoch = 0;
   #base: Base | null = null;
@@ -167,7 +168,7 @@ export class RecordReader {
     this.#isClosed = true;
     this.abort('the bank closes');
     await this.#fed?.close();
-    await this.#exportRead;
+    await this.#exportReads.settled();
     this.#exports.close();
   }
 
@@ -185,13 +186,10 @@ export class RecordReader {
   }
 
   #readExport(epoch: number, due: number, signal: AbortSignal): Promise<EpochRecords> {
-    const reading = this.#exportRead.then(() => {
+    return this.#exportReads.run(() => {
       signal.throwIfAborted();
       return this.#exports.read({ ...this.dependencies.config, due }, epoch, () => this.#base!);
     });
-    // The promise that is kept must not hold the records.
-    this.#exportRead = Promise.allSettled([reading]).then(() => {});
-    return reading;
   }
 
   async #call(records: RecordsFunction, request: RecordsRequest): Promise<EpochRecords> {

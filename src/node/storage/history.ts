@@ -1,5 +1,6 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { historyPageOf } from '../../protocol/sync/history-sync.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import type { FileSystem } from './file-system.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
 import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from './records.js';
@@ -10,7 +11,7 @@ import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from './records.js'
  */
 export class HistoryFile {
   /** Serialises reading and pruning. Pages are read in the background, and pruning moves their records. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   private constructor(
     readonly file: LogFile,
@@ -67,7 +68,7 @@ export class HistoryFile {
 
   /** Atomically drops everything before the last `keep` seals. */
   prune(keep: number): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       if (this.offsets.length <= keep) return;
       const { file, span } = this;
       const kept = this.offsets.slice(-keep);
@@ -80,7 +81,7 @@ export class HistoryFile {
 
   /** Implements `BankStore.page`. */
   page(epoch: number): Promise<Uint8Array[] | null> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       const { file, span, offsets: places } = this;
       if (epoch < span.first) return null;
       const epochs: Uint8Array[] = [];
@@ -95,14 +96,5 @@ export class HistoryFile {
       }
       return historyPageOf(epochs);
     });
-  }
-
-  #serialized<T>(action: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(action);
-    this.#turn = done.then(
-      () => {},
-      () => {},
-    );
-    return done;
   }
 }

@@ -1,3 +1,4 @@
+import { SerialQueue } from '../../system/serial-queue.js';
 import type { Accept, Caller, ConnectionProvider, InboundConnection } from './connection-provider.js';
 import type { LinkLimits } from './limits.js';
 import { type Hello, Link, type LinkEndReason } from './link.js';
@@ -38,7 +39,7 @@ export class SharedPort {
   provider: ConnectionProvider | null = null;
   readonly #users = new Set<PortUser>();
   readonly #pending = new Set<PendingHandshake>();
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #heartbeatTimer: NodeJS.Timeout | undefined;
 
   constructor(readonly network: Network) {}
@@ -52,7 +53,7 @@ export class SharedPort {
   }
 
   join(user: PortUser): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       if (this.#userOf(user))
         throw linkError({ code: 'LINK_STARTED' }, 'this manifest runs on this port already');
       this.provider ??= await this.network.open((from, destroy) => this.#accept(from, destroy));
@@ -64,7 +65,7 @@ export class SharedPort {
   }
 
   leave(user: PortUser): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       if (!this.#users.delete(user) || this.#users.size > 0) return;
       const { provider } = this;
       clearInterval(this.#heartbeatTimer);
@@ -83,12 +84,6 @@ export class SharedPort {
   refuse(reason: LinkRefusal, bank: string | null, address: string | null, cause?: unknown): void {
     const [first] = this.#users;
     first?.reporter.refuse(reason, bank, address, cause);
-  }
-
-  #serialized(task: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(task, task);
-    this.#turn = done;
-    return done;
   }
 
   #userOf({ consortium }: { readonly consortium: Uint8Array }): PortUser | undefined {

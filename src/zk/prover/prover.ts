@@ -1,5 +1,6 @@
 // The Groth16 prover for chunks of statistics. It runs snarkjs in child processes, and verifies every proof
 // before returning it.
+
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
@@ -7,6 +8,7 @@ import { expectObject, wrongType } from '../../crypto/encoding/argument.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import { statisticsCircuit } from '../tools/compile.js';
 import { fitsCircuit, keyOf, proofOf, readBounded, type SnarkjsProof } from '../tools/formats.js';
 import { type Job, runJobs, runJobsSync } from '../tools/jobs.js';
@@ -119,13 +121,12 @@ export async function openProver(options: ProverOptions): Promise<SnarkProver> {
     return key.verifyBatch(claims, randomBytes(32)) ? proofs : unfit();
   }
 
-  let turn: Promise<unknown> = Promise.resolve();
+  const queue = new SerialQueue();
   return {
     key,
     async prove(witnesses, progress) {
       expectWitnesses(witnesses);
-      const answers = turn.then(() => inParallel(jobsOf(witnesses, true), workers, progress, signal));
-      turn = Promise.allSettled([answers]);
+      const answers = queue.run(() => inParallel(jobsOf(witnesses, true), workers, progress, signal));
       return verified(witnesses, await answers);
     },
     proveSync(witnesses) {
