@@ -1,29 +1,49 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../../data/records/dataset.js';
-import { KeyIndex } from '../../data/records/key-order.js';
-import { DIGEST, RecordStore } from '../../data/records/record-store.js';
+import { compareDigests } from '../../data/records/key-order.js';
+import { keyDigestAt } from '../../data/records/merge.js';
+import { DIGEST, type RecordStorage, RecordStore } from '../../data/records/record-store.js';
 import type { Schema } from '../../data/schema/schema.js';
 
 /**
  * Copies plain datasets into one store that holds each distinct record once. The invariant checkers and the baseline
- * decode every bank's records, and banks hold mostly the same ones, so this divides that work by the number of banks.
+ * read every bank's records, and banks hold mostly the same ones, so this divides that work by the number of banks.
  */
 export function shareRecords(schema: Schema, datasets: readonly Dataset[]): Dataset[] {
-  const shared = new RecordStore(schema);
-  const byRecordDigest = new KeyIndex({
-    get keyDigests() {
-      return shared.digests;
-    },
+  const shared = RecordStore.of(schema, datasets[0]!.store, datasets[0]!.rows);
+  const first = Dataset.sorted(schema, shared);
+  /** The rows of the records that the first dataset lacks, by record digest (hex). */
+  const added = new Map<string, number>();
+  const add = (store: RecordStorage, row: number): number => {
+    const block = store.digestsAround(row);
+    const at = DIGEST * (row - block.first);
+    const digest = toHex(block.digests.subarray(at, at + DIGEST));
+    if (!added.has(digest)) added.set(digest, shared.add(store.bytes(row), keyDigestAt(store, row)));
+    return added.get(digest)!;
+  };
+  return datasets.map((dataset) => {
+    const matches = matchRecords(dataset, first);
+    const rows = dataset.rows.map((row, i) => (matches[i]! < 0 ? add(dataset.store, row) : matches[i]!));
+    return Dataset.ofRows(schema, shared, rows);
   });
-  const rowsOfEach = datasets.map(({ store, rows }) =>
-    rows.map((row) => {
-      const { first, keyDigests, digests } = store.digestsAround(row);
-      const at = DIGEST * (row - first);
-      const known = byRecordDigest.find(digests, at);
-      if (known >= 0) return known;
-      const added = shared.add(store.bytes(row), keyDigests.subarray(at, at + DIGEST));
-      byRecordDigest.add(added);
-      return added;
-    }),
-  );
-  return rowsOfEach.map((rows) => Dataset.ofRows(schema, shared, rows));
+}
+
+/** Returns, for each record of `a`, the position of the record of `b` with the same two digests, or −1. */
+export function matchRecords(a: Dataset, b: Dataset): Int32Array {
+  const matches = new Int32Array(a.size).fill(-1);
+  for (let i = 0, j = 0; i < a.size && j < b.size; ) {
+    if (a.store === b.store && a.rows[i] === b.rows[j]) {
+      matches[i++] = j++;
+      continue;
+    }
+    const left = a.store.digestsAround(a.rows[i]!);
+    const right = b.store.digestsAround(b.rows[j]!);
+    const from = DIGEST * (a.rows[i]! - left.first);
+    const at = DIGEST * (b.rows[j]! - right.first);
+    const order = compareDigests(left.keyDigests, from, right.keyDigests, at);
+    if (order === 0 && compareDigests(left.digests, from, right.digests, at) === 0) matches[i] = j;
+    if (order <= 0) i++;
+    if (order >= 0) j++;
+  }
+  return matches;
 }

@@ -144,7 +144,7 @@ export class BaseChecker extends GuaranteeChecker {
       this.alarm('availability', 'no honest bank holds the sealed base');
       return;
     }
-    let unanimous = 0;
+    let unanimous = truth?.unanimous.size ?? 0;
     for (const key of truth?.keys.values() ?? []) if (key.class === 'unanimous') unanimous++;
     if (truth && seal.totals.unanimous !== unanimous)
       this.alarm('result', `the seal counts ${seal.totals.unanimous} unanimous keys, and not ${unanimous}`);
@@ -201,10 +201,10 @@ export class BaseChecker extends GuaranteeChecker {
   }
 
   /** Checks the rows that are suspended or removed, and that no override has entered the base. */
-  #checkSuspensions(next: KnownBase, { keys }: GroundTruth): void {
+  #checkSuspensions(next: KnownBase, groundTruth: GroundTruth): void {
     for (const [key, row] of next.rows) {
       const old = this.#base.rows.get(key);
-      const truth = keys.get(key);
+      const truth = groundTruth.keys.get(key);
       if (row.isSuspended && !(old && equalBytes(old.bytes, row.bytes)))
         this.alarm('base', `${nameKey(key)} is suspended without its old record`);
       if (truth && isAbsent(truth)) this.alarm('base', `${nameKey(key)} is absent, but keeps its row`);
@@ -212,8 +212,8 @@ export class BaseChecker extends GuaranteeChecker {
         this.alarm('base', `the override of ${nameKey(key)} has entered the base`);
     }
     for (const key of this.#base.rows.keys()) {
-      const truth = keys.get(key);
-      if (truth && !isAbsent(truth) && !next.rows.has(key))
+      const truth = next.rows.has(key) ? undefined : groundTruth.get(key);
+      if (truth && !isAbsent(truth))
         this.alarm('base', `${nameKey(key)} is removed although it was not decided to be absent`);
     }
   }

@@ -4,7 +4,12 @@ import type { Break, Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
 import type { CheckerFacts } from './facts.js';
-import { classifyKey, type GroundTruth, type TrueKey } from './ground-truth.js';
+import {
+  classifyColumn,
+  type ExpectedClassification,
+  type GroundTruth,
+  type TrueKey,
+} from './ground-truth.js';
 import { decidedIn, isNear } from './result.js';
 
 /** One row of the conflict table, with its reported breaks and the facts to check them against. */
@@ -12,6 +17,8 @@ interface RowUnderCheck {
   readonly facts: CheckerFacts;
   readonly request: ReconcileRequest;
   readonly row: ConflictRow;
+  /** The classification that follows from the row's column. */
+  readonly standing: ExpectedClassification;
   /** The ground truth about the row's key, if an honest input holds it. */
   readonly truth: TrueKey | undefined;
   /** The decided record, or undefined if there is none. */
@@ -29,13 +36,14 @@ export function checkBreaks(
   facts: CheckerFacts,
   { keys, keyOfRow }: Pick<GroundTruth, 'keys' | 'keyOfRow'>,
   request: ReconcileRequest,
-  outcome: Pick<Outcome, 'breaks' | 'tolerated'> & { readonly rows: readonly OutcomeRow[] },
+  outcome: Pick<Outcome, 'breaks'> & { readonly rows: readonly OutcomeRow[] },
 ): string[] {
   const faults: string[] = [];
   const byRow = new Map<string, Break[]>();
   for (const each of outcome.breaks) {
     const id = toHex(each.id);
-    byRow.set(id, [...(byRow.get(id) ?? []), each]);
+    if (!byRow.has(id)) byRow.set(id, []);
+    byRow.get(id)!.push(each);
   }
   const decided = decidedIn(outcome.rows);
   for (const row of request.table.rows) {
@@ -43,22 +51,14 @@ export function checkBreaks(
     const key = keyOfRow.get(id) ?? '';
     const breaks = byRow.get(id) ?? [];
     byRow.delete(id);
-    const subject = { facts, request, row, truth: keys.get(key), values: decided.get(key), breaks };
-    for (const fault of [
-      ...unreportedDifferences(subject),
-      ...breaks.flatMap((each) => falseStatements(subject, each)),
-    ])
-      faults.push(`${fault} (row ${id})`);
+    const standing = classifyColumn(row.column, facts);
+    const subject = { facts, request, row, standing, truth: keys.get(key), values: decided.get(key), breaks };
+    const found = unreportedDifferences(subject);
+    for (const each of breaks) found.push(...falseStatements(subject, each));
+    for (const fault of found) faults.push(`${fault} (row ${id})`);
   }
   for (const id of byRow.keys()) faults.push(`reports a break that is not in the table (row ${id})`);
   return faults;
-}
-
-function classifyRow({ facts, row }: RowUnderCheck) {
-  return classifyKey(
-    row.column.map((version) => (version === 0 ? null : `${version}`)),
-    facts,
-  );
 }
 
 /**
@@ -99,10 +99,10 @@ function differs({ facts, values }: RowUnderCheck, f: number, own: readonly Valu
 /** Describes each difference that no break reports. */
 function unreportedDifferences(subject: RowUnderCheck): string[] {
   const { facts, request, row, values, breaks } = subject;
-  const { exists } = classifyRow(subject);
+  const { exists } = subject.standing;
   const closed = request.closed.has(row);
-  const named = (about: Break['about'], field: string | null): ReadonlySet<string> =>
-    new Set(breaks.flatMap((each) => (each.about === about && each.field === field ? each.dissenters : [])));
+  const isNamed = (bank: string, about: Break['about'], field: string | null): boolean =>
+    breaks.some((each) => each.about === about && each.field === field && each.dissenters.includes(bank));
   const faults: string[] = [];
   const isOpen = closed || (exists !== false && !values);
   if (isOpen && breaks.length === 0) faults.push('reports no break for an undecided key');
@@ -111,15 +111,14 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
   row.column.forEach((version, place) => {
     const bank = request.banks[place]!;
     const isOdd = exists === false ? version !== 0 : version === 0 && voted;
-    if (isOdd && !named('existence', null).has(bank))
+    if (isOdd && !isNamed(bank, 'existence', null))
       faults.push(`does not say that ${bank} differs on whether a key exists`);
     const own = version === 0 || exists === false ? null : valuesOf(subject, place);
-    if (!own) return;
+    if (!own || own.every((value, f) => value === values?.[f])) return;
     const isShown = Boolean(request.versions.get(row)?.[version - 1]) || place === request.self;
     facts.schema.fields.forEach((field, f) => {
       if (!differs(subject, f, own)) return;
-      const isReported =
-        named('field', field.name).has(bank) || (!isShown && named('record', null).has(bank));
+      const isReported = isNamed(bank, 'field', field.name) || (!isShown && isNamed(bank, 'record', null));
       // An undisclosed version is reported as a whole record, or its holder is on a hidden side of another
       // break for the key.
       const isHidden =
@@ -137,10 +136,11 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
 function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sides }: Break): string[] {
   const { facts, request, row, values } = subject;
   const faults: string[] = [];
-  const listed = sides.flatMap(({ banks }) => banks);
-  if (listed.length !== request.banks.length || new Set([...listed, ...request.banks]).size !== listed.length)
+  const listed = sides.reduce((count, { banks }) => count + banks.length, 0);
+  const isListed = (bank: string): boolean => sides.some(({ banks }) => banks.includes(bank));
+  if (listed !== request.banks.length || !request.banks.every(isListed))
     faults.push('reports a break that does not put every input on exactly one side');
-  const { exists, class: keyClass, winner } = classifyRow(subject);
+  const { exists, class: keyClass, winner } = subject.standing;
   const f = facts.schema.fields.findIndex(({ name }) => name === field);
   for (const bank of dissenters) {
     const place = request.banks.indexOf(bank);

@@ -4,7 +4,7 @@ import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/records/record.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
-import { classifyKey, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';
+import { classifyColumn, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';
 
 /** A raw record that one honest bank sent to another bank. */
 interface Disclosure {
@@ -79,12 +79,9 @@ export class DisclosureChecker {
           this.#leak(bank, 'opened a record that it was not required to open');
     for (const [bank, { versions }] of epoch.requests)
       for (const [row, entries] of versions) {
-        const id = toHex(row.id);
         const { class: keyClass, winner } = row.classification;
-        const open = entries.filter((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner));
-        const held = row.column.map((version) => (version === 0 ? null : `${version}`));
-        const standing = classifyKey(held, this.facts);
-        if (open.length > 0 && (!isOpenable(standing) || truth.closed.has(id)))
+        if (!entries.some((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner))) continue;
+        if (!isOpenable(classifyColumn(row.column, this.facts)) || truth.closed.has(toHex(row.id)))
           this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays closed`);
       }
   }
@@ -107,7 +104,7 @@ export class DisclosureChecker {
     const leak = (why: string) => this.#leak(from, `sent ${this.#name(to)} a record ${why}`);
     if (!afterAgreement) leak('before the inputs were agreed');
     if (!epoch || !truth) return;
-    const key = truth.keys.get(toHex(entry.keyDigest));
+    const key = truth.get(toHex(entry.keyDigest));
     const stands = key && !key.closed && key.winner === toHex(entry.digest) ? key.class : null;
     const place = epoch.inputs.indexOf(to);
     const serving = key?.row && truth.disclosing.get(toHex(key.row.id));

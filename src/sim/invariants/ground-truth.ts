@@ -1,10 +1,12 @@
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseRow } from '../../data/base/base.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { type Override, readOverride } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
+import { searchKey } from '../../data/records/key-order.js';
 import type { Value } from '../../data/schema/value.js';
+import { matchRecords } from '../datasets/share-records.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 
 /** The classification of a key. It uses the protocol's classes, but is computed independently. */
@@ -67,7 +69,12 @@ export interface EpochFacts {
  */
 export class GroundTruth {
   /**
-   * All keys that an honest input holds, by key digest (hex). Without a conflict table, the keys of all
+   * The records that all honest inputs hold and the conflict table does not name. Without a table, those that all
+   * inputs hold. They are nearly all records, so they stay in their flat storage.
+   */
+  readonly unanimous: Dataset;
+  /**
+   * All other keys that an honest input holds, by key digest (hex). Without a conflict table, the other keys of all
    * inputs.
    */
   readonly keys: ReadonlyMap<string, TrueKey>;
@@ -84,6 +91,7 @@ export class GroundTruth {
   readonly disclosing: ReadonlyMap<string, readonly number[]>;
   /** Descriptions of the errors in the conflict table. */
   readonly faults: readonly string[];
+  readonly #inputs: readonly number[];
 
   constructor(facts: CheckerFacts, epoch: EpochFacts) {
     const { honest } = facts;
@@ -106,11 +114,10 @@ export class GroundTruth {
       }),
     );
     const keys = new Map<string, TrueKey>();
-    for (const [key, { held, entries }] of heldKeys(
-      datasets,
-      inputs,
-      (place) => !table || isTrusted[place]!,
-    )) {
+    const counted = inputs.map((bank, place) => (!table || isTrusted[place] ? datasets[bank]! : null));
+    this.#inputs = inputs;
+    this.unanimous = commonRecords(counted, rowOfKey.keys()) ?? datasets[0]!.subset(new Uint32Array(0));
+    for (const [key, { held, entries }] of heldKeys(counted, this.unanimous)) {
       const row = rowOfKey.get(key) ?? null;
       if (row && !matchesHonestInputs(row, held, isTrusted))
         wrong.push(`the table has ${nameKey(key)} differently from what honest banks hold`);
@@ -145,6 +152,25 @@ export class GroundTruth {
     this.contested = [...keys].filter(([, { row }]) => row !== null);
     this.faults = wrong;
   }
+
+  /** Returns the ground truth about a key digest (hex), whether it is in {@link keys} or in {@link unanimous}. */
+  get(key: string): TrueKey | undefined {
+    const entry = this.unanimous.get(fromHex(key));
+    if (!entry) return this.keys.get(key);
+    const winner = toHex(entry.digest);
+    const held = this.#inputs.map(() => winner);
+    const entries = new Map([[winner, entry]]);
+    return {
+      class: 'unanimous',
+      winner,
+      support: held.length,
+      exists: true,
+      held,
+      entries,
+      row: null,
+      closed: false,
+    };
+  }
 }
 
 /** Classifies a key from what each input holds under it. */
@@ -172,6 +198,17 @@ export function classifyKey(
     )
       return { class: 'settled', winner, support: count, exists };
   return { class: holders <= faults ? 'unvouched' : 'disputed', winner: null, support: 0, exists };
+}
+
+/** Classifies a row of the conflict table by its column. The winner is then a version's number, as text. */
+export function classifyColumn(
+  column: readonly number[],
+  facts: Pick<CheckerFacts, 'faults' | 'schema'>,
+): ExpectedClassification {
+  return classifyKey(
+    column.map((version) => (version === 0 ? null : `${version}`)),
+    facts,
+  );
 }
 
 function existenceOf(
@@ -270,15 +307,27 @@ function keysOfRows(requests: readonly ReconcileRequest[]): Map<string, string> 
   return keys;
 }
 
+/** Returns the records that all given datasets hold, apart from some keys (hex). Returns null if none is given. */
+function commonRecords(datasets: readonly (Dataset | null)[], excluded: Iterable<string>): Dataset | null {
+  const [first, ...others] = datasets.filter((dataset) => dataset !== null);
+  if (!first) return null;
+  const isCommon = new Uint8Array(first.size).fill(1);
+  for (const key of excluded) {
+    const place = searchKey(first.store, first.rows, fromHex(key));
+    if (place >= 0) isCommon[place] = 0;
+  }
+  for (const other of others) {
+    const matches = matchRecords(first, other);
+    for (let place = 0; place < matches.length; place++) if (matches[place]! < 0) isCommon[place] = 0;
+  }
+  return first.subset(first.rows.filter((_, place) => isCommon[place]));
+}
+
 /**
- * Returns, by key digest (hex), the version that each input holds. An input is treated as empty if `counts`
- * is false for its position. Banks share most entries, so each entry is converted to hex only once.
+ * Returns, by key digest (hex), the version that each input holds, apart from the unanimous records. An input whose
+ * dataset is null is treated as empty. Banks share most entries, so each entry is converted to hex only once.
  */
-function heldKeys(
-  datasets: readonly Dataset[],
-  inputs: readonly number[],
-  counts: (place: number) => boolean,
-) {
+function heldKeys(inputs: readonly (Dataset | null)[], unanimous: Dataset) {
   type Holders = { held: (string | null)[]; entries: Map<string, Entry> };
   const keys = new Map<string, Holders>();
   const seen = new Map<Entry, { holders: Holders; digest: string }>();
@@ -291,11 +340,14 @@ function heldKeys(
     seen.set(entry, version);
     return version;
   };
-  for (const [place, bank] of inputs.entries())
-    for (const entry of counts(place) ? datasets[bank]!.entries : []) {
+  for (const [place, dataset] of inputs.entries()) {
+    if (!dataset) continue;
+    const matches = matchRecords(dataset, unanimous);
+    for (const entry of dataset.subset(dataset.rows.filter((_, i) => matches[i]! < 0)).entries) {
       const { holders, digest } = seen.get(entry) ?? add(entry);
       holders.held[place] = digest;
     }
+  }
   return keys;
 }
 

@@ -9,7 +9,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
-import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { Override } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -31,7 +31,7 @@ import { checkInputs, checkVersions, findOutliers, SlotChecker } from './inclusi
 import { ScheduleChecker } from './leader-schedule.js';
 import { PrivacyChecker } from './privacy.js';
 import { RecoveryChecker } from './recovery.js';
-import { checkRows, DistinctRows } from './result.js';
+import { checkRows, withoutUnanimous } from './result.js';
 import { SketchChecker } from './sketches.js';
 import { checkProofs, checkStatistics } from './statistics.js';
 import { TimingChecker } from './timing.js';
@@ -437,7 +437,7 @@ export class InvariantChecker {
       if (2 * support <= voices.length)
         this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
-    const distinct = new DistinctRows();
+    const results: { readonly bank: number; readonly rows: readonly OutcomeRow[] }[] = [];
     for (const [bank, { outcome }] of this.#sealed) {
       const request = requests.get(bank);
       const whole = request && checkVersions(this.facts, truth, bank, request, this.#alarm);
@@ -445,28 +445,32 @@ export class InvariantChecker {
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#alarm('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
-      const rows = distinct.rowsOf(bank, outcome);
-      const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
-      for (const fault of distinct.checkOnce(rows, whole === true, judge))
+      const { keys, rows } = withoutUnanimous(truth, outcome);
+      results.push({ bank, rows });
+      for (const fault of checkRows(this.facts, keys, inputs, rows, whole === true))
         this.#alarm('result', `${this.#name(bank)} ${fault}`);
-      for (const fault of request ? checkBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
+      for (const fault of request
+        ? checkBreaks(this.facts, truth, request, { breaks: outcome.breaks, rows })
+        : [])
         this.#alarm('breaks', `${this.#name(bank)} ${fault}`);
     }
-    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth, distinct);
+    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth, results);
   }
 
   /**
    * Checks that all honest banks decide disputed keys identically. Equal result roots alone would not prove
    * this.
    */
-  #checkSameDecisions({ keys }: GroundTruth, { results }: DistinctRows): void {
-    if (results.length < 2) return;
+  #checkSameDecisions(
+    { keys }: GroundTruth,
+    results: readonly { readonly bank: number; readonly rows: readonly OutcomeRow[] }[],
+  ): void {
     let first: { readonly bank: number; readonly rows: string } | null = null;
     for (const { bank, rows: all } of results) {
       const disputed = all.flatMap(({ keyDigest, values }) => {
         const key = toHex(keyDigest);
-        const text = values.map((value) => `${typeof value} ${value}`);
-        return keys.get(key)?.class === 'disputed' ? [[key, ...text].join('\0')] : [];
+        if (keys.get(key)?.class !== 'disputed') return [];
+        return [[key, ...values.map((value) => `${typeof value} ${value}`)].join('\0')];
       });
       const rows = disputed.sort().join('\n');
       first ??= { bank, rows };

@@ -1,11 +1,14 @@
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseRow } from '../../data/base/base.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
-import { type Result, sortedRows } from '../../data/outcome/result.js';
+import type { Result } from '../../data/outcome/result.js';
+import { compareDigests, searchKey } from '../../data/records/key-order.js';
+import { decodeRecord, MAX_RECORD_BYTES } from '../../data/records/record.js';
+import { DIGEST } from '../../data/records/record-store.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Value } from '../../data/schema/value.js';
 import { type CheckerFacts, nameKey } from './facts.js';
-import { isOpenable, type TrueKey } from './ground-truth.js';
+import { type GroundTruth, isOpenable, type TrueKey } from './ground-truth.js';
 
 /**
  * One input's value of a field. The value is undefined for a Byzantine bank's own version, which may be
@@ -168,62 +171,46 @@ export const isNear = (a: Value | undefined, b: Value, tolerance: bigint | null)
     a - b <= tolerance &&
     b - a <= tolerance);
 
-/** The decided values, by key digest (hex). */
-export type DecidedRows = ReadonlyMap<string, OutcomeRow['values']>;
-
-const known = new WeakMap<readonly OutcomeRow[], DecidedRows>();
-
-/** Indexes the rows of a result by key digest. The index is cached for each list. */
-export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
-  const decided = known.get(rows) ?? new Map(rows.map((row) => [toHex(row.keyDigest), row.values]));
-  known.set(rows, decided);
-  return decided;
-}
-
-/** Returns whether two results store the same rows in the same order. It compares the rows, and trusts no root. */
-function haveSameRows(a: Result, rowsOfA: readonly BaseRow[], b: Result): boolean {
-  const others = b.base.rows()[Symbol.iterator]();
-  for (const row of rowsOfA) {
-    const other: BaseRow | undefined = others.next().value;
-    if (!other || row.isSuspended !== other.isSuspended) return false;
-    if (!equalBytes(row.keyDigest, other.keyDigest) || !equalBytes(row.bytes, other.bytes)) return false;
-  }
-  if (!others.next().done || a.list.rows.length !== b.list.rows.length) return false;
-  return a.list.rows.every(({ keyDigest, values }, i) => {
-    const other = b.list.rows[i]!;
-    return equalBytes(keyDigest, other.keyDigest) && values.every((value, f) => value === other.values[f]);
-  });
-}
+/** Indexes the values of rows by key digest (hex). */
+export const decidedIn = (rows: readonly OutcomeRow[]): ReadonlyMap<string, OutcomeRow['values']> =>
+  new Map(rows.map((row) => [toHex(row.keyDigest), row.values]));
 
 /**
- * Deduplicates the results of an epoch's banks. Honest banks normally have the same result, which then needs
- * to be checked only once.
+ * Compares a result with the unanimous records byte for byte, trusting no root, and returns what is left for
+ * {@link checkRows}: all other rows, and the ground truth about all keys that no row has matched.
  */
-export class DistinctRows {
-  /** The distinct results so far, each with its decoded rows and the first bank that had it. */
-  readonly results: {
-    readonly bank: number;
-    readonly result: Result;
-    readonly stored: readonly BaseRow[];
-    readonly rows: readonly OutcomeRow[];
-  }[] = [];
-  readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
-
-  /** Returns the rows of a bank's result in key-digest order. Results with the same rows give the same list. */
-  rowsOf(bank: number, result: Result): readonly OutcomeRow[] {
-    const alike = this.results.find((each) => haveSameRows(each.result, each.stored, result));
-    const rows = alike?.rows ?? sortedRows(result);
-    if (!alike) this.results.push({ bank, result, stored: [...result.base.rows()], rows });
-    return rows;
+export function withoutUnanimous(
+  truth: GroundTruth,
+  { base, list }: Result,
+): { readonly keys: ReadonlyMap<string, TrueKey>; readonly rows: readonly OutcomeRow[] } {
+  const { schema, store, rows: unanimous } = truth.unanimous;
+  const isMatched = new Uint8Array(unanimous.length);
+  const record = new Uint8Array(MAX_RECORD_BYTES);
+  const isAt = (place: number, { keyDigest, bytes }: BaseRow): boolean => {
+    if (isMatched[place] !== 0) return false;
+    const row = unanimous[place]!;
+    const { first, keyDigests } = store.digestsAround(row);
+    if (compareDigests(keyDigests, DIGEST * (row - first), keyDigest, 0) !== 0) return false;
+    if (store.write(row, record, 0) !== bytes.length) return false;
+    for (let i = 0; i < bytes.length; i++) if (bytes[i] !== record[i]) return false;
+    return true;
+  };
+  const rows: OutcomeRow[] = [];
+  let next = 0;
+  for (const row of base.rows()) {
+    if (row.isSuspended) continue;
+    // The rows that one epoch has added are in key-digest order, so a search is seldom needed.
+    const isNext = isAt(next, row);
+    const place = isNext ? next : searchKey(store, unanimous, row.keyDigest);
+    if (isNext || (place >= 0 && isAt(place, row))) {
+      isMatched[place] = 1;
+      next = place + 1;
+    } else rows.push({ keyDigest: row.keyDigest, values: decodeRecord(schema, row.bytes) });
   }
-
-  /**
-   * Returns the cached result of `check` for a list returned by {@link rowsOf}.
-   * @param opened whether all versions were opened to the bank, which makes the check stricter
-   */
-  checkOnce(rows: readonly OutcomeRow[], opened: boolean, check: () => readonly string[]): readonly string[] {
-    const faults = this.#faults[opened ? 1 : 0].get(rows) ?? check();
-    this.#faults[opened ? 1 : 0].set(rows, faults);
-    return faults;
+  const keys = new Map(truth.keys);
+  for (const row of unanimous.filter((_, place) => !isMatched[place])) {
+    const key = toHex(store.entry(row).keyDigest);
+    keys.set(key, truth.get(key)!);
   }
+  return { keys, rows: rows.concat(list.rows) };
 }

@@ -279,7 +279,9 @@ function disclosedIn({ manifest, datasets, inputs, requests, trusted }: Transcri
     timely: true,
   };
   const disclosed = new Set<string>();
-  for (const key of new GroundTruth(facts, { datasets, inputs, requests }).keys.values())
+  const truth = new GroundTruth(facts, { datasets, inputs, requests });
+  for (const entry of truth.unanimous.entries) for (const { name } of secretsOf(entry)) disclosed.add(name);
+  for (const key of truth.keys.values())
     for (const [digest, entry] of key.entries)
       if (!key.closed && (key.class === 'disputed' || key.winner === digest))
         for (const { name } of secretsOf(entry)) disclosed.add(name);

@@ -4,6 +4,7 @@
 
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
+import type { Value } from '../../../data/schema/value.js';
 import { Random } from '../../../protocol/local/random.js';
 import { sketchStatement } from '../../../protocol/wire/statements.js';
 import { falsifyRecord, misstateField } from '../../datasets/falsify.js';
@@ -16,12 +17,13 @@ const FALSIFIED_SHARE = 0.05;
 export const falsify = defineAdversary({
   name: 'falsify',
   description: 'alters 5% of its records, then follows the protocol',
-  records: (dataset, { random }) =>
-    dataset.update({
-      records: dataset.entries.flatMap(({ values }) =>
-        random.next() < FALSIFIED_SHARE ? [falsifyRecord(dataset.schema, values, random)] : [],
-      ),
-    }),
+  records(dataset, { random }) {
+    const records: Value[][] = [];
+    for (const row of dataset.rows)
+      if (random.next() < FALSIFIED_SHARE)
+        records.push(falsifyRecord(dataset.schema, dataset.store.entry(row).values, random));
+    return dataset.update({ records });
+  },
 });
 
 export const collude = defineAdversary({
