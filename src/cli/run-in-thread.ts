@@ -22,8 +22,12 @@ const RECONCILE_FLAGS = [
   '--initial-old-space-size=128',
   // If one batch of short-lived objects survives a collection, V8 would allocate all later ones in the old space.
   '--no-allocation-site-pretenuring',
-  // Hundreds of functions run for a short time each, so the default inlining costs more to compile than it saves.
+  // Hundreds of functions run for a short time each, so most inlining and loop peeling cost more to compile than they save.
+  '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
+  '--no-polymorphic-inlining',
+  '--no-turbo-inline-array-builtins',
+  '--no-turbo-loop-peeling',
 ];
 
 /**
