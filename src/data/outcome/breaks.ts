@@ -115,6 +115,9 @@ const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   support: row.classification.support,
 });
 
+/** The properties in which the breaks of a row differ. */
+type OwnMembers = Omit<Break, keyof ReturnType<typeof sharedMembers>> & Required<Pick<Break, 'about'>>;
+
 /**
  * Groups the inputs of a row into {@link BreakSide}s: one for each version, and one for the inputs that lack
  * the key.
@@ -122,17 +125,18 @@ const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
 function sidesOf(
   request: ReconcileRequest,
   row: ConflictRow,
-  holds: (version: number, entry: Entry | null) => BreakSide['holds'],
+  holds: (version: number) => BreakSide['holds'],
 ): BreakSide[] {
-  const found = [...new Set(row.column)].sort((a, b) => (a || Infinity) - (b || Infinity));
-  return found.map((version) => {
-    const entry = version === 0 ? null : knownRecord(request, row, row.column.indexOf(version));
-    return {
-      banks: banksWithVersion(request, row, (v) => v === version),
-      holds: holds(version, entry),
-      entry,
-    };
-  });
+  const sides: BreakSide[] = [];
+  const versions = row.digests.length;
+  for (let place = 1; place <= versions + 1; place++) {
+    const version = place > versions ? 0 : place;
+    const banks = banksWithVersion(request, row, (v) => v === version);
+    if (banks.length === 0) continue;
+    const entry = knownRecord(request, row, row.column.indexOf(version));
+    sides.push({ banks, holds: holds(version), entry });
+  }
+  return sides;
 }
 
 /** Returns the break for a row of which nothing was decided. */
@@ -199,8 +203,11 @@ class RowComparison {
   readonly breaks: Break[] = [];
   readonly tolerated: ToleratedDifference[] = [];
   readonly #common: ReturnType<typeof sharedMembers>;
-  readonly #keyDigest: Uint8Array;
-  readonly #records = new Map<number, Entry | null>();
+  /**
+   * The record of each version, by its number, if it is known and has the agreed key. An attacker can make two keys
+   * share an id.
+   */
+  readonly #records: (Entry | null)[] = [null];
 
   constructor(
     private readonly request: ReconcileRequest,
@@ -208,7 +215,11 @@ class RowComparison {
     private readonly result: Extract<RowDecision, { type: 'settled' | 'decided' }>,
   ) {
     this.#common = sharedMembers(request, row);
-    this.#keyDigest = result.type === 'settled' ? result.winner.keyDigest : result.decision.keyDigest;
+    const { keyDigest } = result.type === 'settled' ? result.winner : result.decision;
+    for (let version = 1; version <= row.digests.length; version++) {
+      const entry = knownRecord(request, row, row.column.indexOf(version));
+      this.#records.push(entry && equalBytes(entry.keyDigest, keyDigest) ? entry : null);
+    }
     request.schema.fields.forEach((_, f) => {
       if (!request.schema.keyIndexes.includes(f)) this.#compareField(f);
     });
@@ -217,18 +228,9 @@ class RowComparison {
     this.#reportMissing();
   }
 
-  /**
-   * Returns the record of a version if it is known and has the agreed key. An attacker can make two keys
-   * share an id.
-   */
-  #record(version: number): Entry | null {
-    if (version === 0) return null;
-    const known = this.#records.get(version);
-    if (known !== undefined) return known;
-    const entry = knownRecord(this.request, this.row, this.row.column.indexOf(version));
-    const own = entry && equalBytes(entry.keyDigest, this.#keyDigest) ? entry : null;
-    this.#records.set(version, own);
-    return own;
+  #add({ field, about, state, reason, agreed, dissenters, sides }: OwnMembers): void {
+    const { id, entry, holders, support } = this.#common;
+    this.breaks.push({ id, entry, field, about, state, reason, agreed, holders, dissenters, sides, support });
   }
 
   #agreed(f: number): Value | undefined {
@@ -238,7 +240,7 @@ class RowComparison {
 
   #holds(f: number, version: number): BreakSide['holds'] {
     if (version === 0) return 'none';
-    const entry = this.#record(version);
+    const entry = this.#records[version];
     if (!entry) return 'hidden';
     const field = this.request.schema.fields[f]!;
     const value = entry.values[f]!;
@@ -254,16 +256,17 @@ class RowComparison {
     const field = request.schema.fields[f]!;
     const unresolved =
       result.type === 'decided' ? result.decision.unresolved.find((each) => each.field === field.name) : null;
-    const held = row.column.map((version) => this.#holds(f, version));
+    const held = this.#records.map((_, version) => this.#holds(f, version));
     if (!unresolved && !held.includes('near') && !held.includes('other')) return;
     const named = (holds: BreakSide['holds']): string[] =>
-      request.banks.filter((_, input) => held[input] === holds);
-    const report = (rest: Pick<Break, 'state' | 'reason' | 'dissenters' | 'agreed'>): void => {
-      const sides = sidesOf(request, row, (version) => this.#holds(f, version));
-      this.breaks.push({ field: field.name, about: 'field', sides, ...this.#common, ...rest });
+      banksWithVersion(request, row, (version) => held[version] === holds);
+    const agreed = unresolved ? undefined : this.#agreed(f);
+    const report = (state: Break['state'], reason: string, dissenters: readonly string[]): void => {
+      const sides = sidesOf(request, row, (version) => held[version]!);
+      this.#add({ field: field.name, about: 'field', state, reason, agreed, dissenters, sides });
     };
     if (unresolved) {
-      report({ state: 'unresolved', reason: unresolved.reason, dissenters: [] });
+      report('unresolved', unresolved.reason, []);
       return;
     }
     const near = named('near');
@@ -272,10 +275,9 @@ class RowComparison {
     if (dissenters.length === 0) return;
     const abstentions = named('empty').length;
     const claim = abstentions === 0 ? '' : `, ${abstentions} claim none`;
-    const agreed = this.#agreed(f);
     const what = agreed === null ? 'leave it empty, as agreed' : 'hold the agreed value';
     const reason = `${named('agreed').length} of ${row.classification.holderCount} ${what}${claim}; ${namesWithVerb(dissenters, 'differs', 'differ')}`;
-    report({ state: 'divergent', reason, dissenters, agreed });
+    report('divergent', reason, dissenters);
   }
 
   /**
@@ -285,16 +287,15 @@ class RowComparison {
   #reportHidden(): void {
     const { request, row, result } = this;
     const { support, holderCount: held, winner } = row.classification;
-    const isHidden = (version: number) => version !== 0 && this.#record(version) === null;
+    const isHidden = (version: number) => version !== 0 && this.#records[version] === null;
     const hidden = banksWithVersion(request, row, isHidden);
     const isSettled = result.type === 'settled';
     // If an empty field may be an abstention, another version may merely leave fields empty, so it is not
     // certain to be wrong.
     const isSure = isSettled && !mayAbstain(request.schema);
     if (hidden.length === 0 || (!isSettled && this.breaks.length > 0)) return;
-    this.breaks.push({
+    this.#add({
       field: null,
-      ...this.#common,
       about: 'record',
       state: 'divergent',
       reason: isSettled
@@ -317,7 +318,7 @@ class RowComparison {
   #reportFalseElements(): void {
     const { request, row } = this;
     if (!request.common.base.format.oprf) return;
-    const texts = row.digests.map((_, v) => this.#record(v + 1)).map((entry) => entry && toHex(entry.bytes));
+    const texts = row.digests.map((_, v) => this.#records[v + 1]).map((entry) => entry && toHex(entry.bytes));
     /** Returns the first (best-supported) version with the same bytes, or 0 if that is this version. */
     const originalOf = (version: number): number => {
       const first = texts[version - 1] ? texts.indexOf(texts[version - 1]!) + 1 : 0;
@@ -328,17 +329,16 @@ class RowComparison {
     const isFalse = (version: number): boolean =>
       originalOf(version) > 0 &&
       banksWithVersion(request, row, (v) => v === originalOf(version)).length > request.faults;
-    this.breaks.push({
+    this.#add({
       field: null,
-      ...this.#common,
       about: 'record',
       state: 'divergent',
       reason: `${namesWithVerb(duplicates, 'holds', 'hold')} the same record as other banks with another OPRF output: one of the OPRF elements is false`,
       dissenters: banksWithVersion(request, row, isFalse),
       sides: sidesOf(request, row, (version) => {
         if (version === 0) return 'none';
-        if (!this.#record(version)) return 'hidden';
-        const agrees = this.#record(version)!.values.every((value, f) => value === this.#agreed(f));
+        if (!this.#records[version]) return 'hidden';
+        const agrees = this.#records[version]!.values.every((value, f) => value === this.#agreed(f));
         return agrees && !isFalse(version) ? 'agreed' : 'other';
       }),
     });
@@ -349,9 +349,8 @@ class RowComparison {
     const { request, row } = this;
     const lacking = banksWithVersion(request, row, (version) => version === 0);
     if (request.schema.absence !== 'vote' || lacking.length === 0) return;
-    this.breaks.push({
+    this.#add({
       field: null,
-      ...this.#common,
       about: 'existence',
       state: 'divergent',
       reason: `${row.classification.holderCount} of ${request.banks.length} hold it; ${namesWithVerb(lacking, 'lacks', 'lack')} it`,

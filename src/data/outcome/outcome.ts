@@ -189,7 +189,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     statisticsRoot: hash('result', salt, encode(totalsCodec, totals), encodeStatistics(statistics)),
   };
   const learnedElements = learnedElementsOf(request);
-  return {
+  const outcome = {
     root: resultRoot({ base, list }),
     base,
     list,
@@ -201,7 +201,24 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     unopened: (request.unopened ?? []).flatMap((keys, input) =>
       keys > 0 ? [{ bank: request.banks[input]!, keys }] : [],
     ),
-    ...describeOutcome(request, decisions),
+    ...differencesOf(request, decisions),
+  };
+  return withExplanations(outcome, () => explanationsOf(request, decisions));
+}
+
+/**
+ * Adds explanations that are computed when they are first read. There is one for each field of each contested key,
+ * and a dry run never reads those of its banks.
+ */
+function withExplanations(outcome: Omit<Outcome, 'explanations'>, compute: () => Explanation[]): Outcome {
+  let explanations: Explanation[] | typeof compute = compute;
+  return {
+    ...outcome,
+    get explanations() {
+      // Replacing the function releases the request, and with it the bank's dataset.
+      if (typeof explanations === 'function') explanations = explanations();
+      return explanations;
+    },
   };
 }
 
@@ -233,15 +250,25 @@ export function describeOutcome(
   request: ReconcileRequest,
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
 ): Pick<Outcome, 'breaks' | 'explanations'> & { readonly tolerated: readonly ToleratedDifference[] } {
-  const differences = [...decisions].map(([row, result]) => {
-    const { breaks, tolerated } = differencesIn(request, row, result);
-    return { breaks: breaks.map((each) => annotateOverride(request, row, result, each)), tolerated };
-  });
-  return {
-    breaks: differences.flatMap(({ breaks }) => breaks),
-    tolerated: differences.flatMap(({ tolerated }) => tolerated),
-    explanations: [...decisions].flatMap(([row, result]) => explain(request, row, result)),
-  };
+  return { ...differencesOf(request, decisions), explanations: explanationsOf(request, decisions) };
+}
+
+function differencesOf(request: ReconcileRequest, decisions: ReadonlyMap<ConflictRow, RowDecision>) {
+  const breaks: Break[] = [];
+  const tolerated: ToleratedDifference[] = [];
+  for (const [row, result] of decisions) {
+    const found = differencesIn(request, row, result);
+    for (const each of found.breaks) breaks.push(annotateOverride(request, row, result, each));
+    tolerated.push(...found.tolerated);
+  }
+  return { breaks, tolerated };
+}
+
+function explanationsOf(
+  request: ReconcileRequest,
+  decisions: ReadonlyMap<ConflictRow, RowDecision>,
+): Explanation[] {
+  return [...decisions].flatMap(([row, result]) => explain(request, row, result));
 }
 
 function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRules): RowDecision {
@@ -278,14 +305,17 @@ function explain(request: ReconcileRequest, row: ConflictRow, result: RowDecisio
  */
 function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Entry): Explanation[] {
   const { schema, faults, banks } = request;
+  const entries = row.column.map((version, input) =>
+    version === row.classification.winner ? winner : knownRecord(request, row, input),
+  );
   return schema.fields.map((field, f) => {
     const isKey = schema.keyIndexes.includes(f);
     const supporters: string[] = [];
     const dissenters: string[] = [];
     const hidden: string[] = [];
-    for (const [input, version] of row.column.entries()) {
-      if (version === 0) continue;
-      const entry = version === row.classification.winner ? winner : knownRecord(request, row, input);
+    for (let input = 0; input < entries.length; input++) {
+      if (row.column[input] === 0) continue;
+      const entry = entries[input];
       // An input that abstains on the field is neither a supporter nor a dissenter.
       if (entry && isAbstention(field, entry.values[f]!) && winner.values[f] !== null) continue;
       const bank = banks[input]!;

@@ -139,6 +139,7 @@ const NUMBER = /^(-?)([0-9]{1,154})(?:\.([0-9]{1,38}))?$/;
  * on the locale.
  */
 export function compareKeyText(a: string, b: string): number {
+  if (a === b) return 0;
   const x = NUMBER.exec(a);
   const y = NUMBER.exec(b);
   if (!x || !y) return x ? -1 : y ? 1 : compareText(a, b);

@@ -94,10 +94,14 @@ export function nameOutcome(
   const partial = outcome.list.rows.filter(({ values }) => values.includes(undefined)).length;
   const byKey = new Map(contestedRows(outcome).map((row) => [toHex(row.keyDigest), row]));
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
+  const keys = new Map<Uint8Array, string>();
   // A custom reconcile function can return an explanation without its row. The digest then stands for the key.
   const keyOf = (keyDigest: Uint8Array): string => {
-    const row = rowOf(keyDigest);
-    return row ? formatKey(schema, row.values as readonly Value[]) : toHex(keyDigest);
+    if (!keys.has(keyDigest)) {
+      const row = rowOf(keyDigest);
+      keys.set(keyDigest, row ? formatKey(schema, row.values as readonly Value[]) : toHex(keyDigest));
+    }
+    return keys.get(keyDigest)!;
   };
   const advised = new Map(
     discoverTruth(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [

@@ -53,7 +53,7 @@ function fits({ column }: ConflictRow, entries: readonly (Entry | null)[], place
   const own = entries[place];
   if (!own || column[place] === 0) return false;
   return entries.every((entry, other) => {
-    const isSame = entry !== null && equalBytes(entry.digest, own.digest);
+    const isSame = entry === own || (entry !== null && equalBytes(entry.digest, own.digest));
     return column[other] === 0 || entry === null || isSame === (column[other] === column[place]);
   });
 }
