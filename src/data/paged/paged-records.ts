@@ -61,7 +61,8 @@ export class GrowableBuffer {
     const at = this.used;
     this.used += length;
     if (this.used > this.bytes.length) {
-      this.bytes = copyInto(new Uint8Array(Math.ceil(1.5 * this.used)), this.bytes);
+      // The constant spares a small buffer many allocations, each of which costs more than its memory.
+      this.bytes = copyInto(new Uint8Array(Math.ceil(1.5 * this.used) + 4096), this.bytes);
       this.words = wordsOf(this.bytes);
     }
     return at;
