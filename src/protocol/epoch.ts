@@ -18,7 +18,7 @@ import type { Evidence } from './evidence/format.js';
 import { Finalizer } from './finalize/finalizer.js';
 import type { EpochConsensus } from './proposal/attestations.js';
 import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-import { decodeDraft } from './proposal/decoded-draft.js';
+import { type DecodedDraft, decodeDraft } from './proposal/decoded-draft.js';
 import type { DraftProposal } from './proposal/draft.js';
 import { DraftStore } from './proposal/draft-store.js';
 import { verifyDraftProofs } from './proposal/new-view.js';
@@ -50,7 +50,12 @@ type EpochState =
       /** Set for a leader that must repropose a prepared value, until it has that value's draft. */
       toRepropose: QuorumCertificate | null;
     }
-  | { readonly stage: 'closing'; readonly decision: QuorumCertificate };
+  | {
+      readonly stage: 'closing';
+      readonly decision: QuorumCertificate;
+      /** The draft that this bank accepted last, which is usually the decided one. */
+      readonly accepted: DecodedDraft | null;
+    };
 
 /**
  * One epoch of one bank: reconciliation as an application of consensus. It dispatches messages and timers to
@@ -371,7 +376,7 @@ export class Epoch implements ConsensusApplication {
     this.context.observeCertificate(certificate);
     this.#current?.recognize(certificate);
     this.#current?.end();
-    this.#state = { stage: 'closing', decision: certificate };
+    this.#state = { stage: 'closing', decision: certificate, accepted: this.#current?.decoded ?? null };
     this.#slices.close();
     outbox.output({ type: 'agreed', epoch: chain.epoch, slot, value });
     this.#finalize();
@@ -476,13 +481,13 @@ export class Epoch implements ConsensusApplication {
   /** Starts finalization as soon as the decided draft is stored and the records of its run are loaded. */
   #finalize(): void {
     if (this.#state.stage !== 'closing') return;
-    const { decision } = this.#state;
+    const { decision, accepted } = this.#state;
     const contents = this.#drafts.get(decision.value);
     if (!contents || this.#finalizer.read) return;
     const run = runOf(contents.draft.header);
     const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
     if (!this.runs.selectDecided(run, isCommitted)) return;
-    const decoded = this.#finalizer.begin(decision, contents, this.#slices);
+    const decoded = this.#finalizer.begin(decision, contents, this.#slices, accepted);
     if (decoded) this.#leaderSketches.report(decoded);
   }
 }

@@ -6,6 +6,7 @@
 
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
+import { readUint32, writeUint32 } from '../base/leaf.js';
 import { isBaseRowId } from './base-version.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
 import {
@@ -22,8 +23,6 @@ import { type ClassRule, classify } from './key-class.js';
  * byte long.
  */
 export const isAbridged = (table: Uint8Array): boolean => table.length > 1 && table[0] === 0;
-
-const viewOf = (id: Uint8Array): DataView => new DataView(id.buffer, id.byteOffset, KEY_ID_LENGTH);
 
 /**
  * Returns how many of a key id's first 32 bits are written verbatim. The bits above them are written as the
@@ -47,12 +46,12 @@ export function abridgeTable({ inputs, rows }: ConflictTable): (position: number
   const low = lowBits(rows.length);
   let before = 0;
   for (const row of rows) {
-    const id = viewOf(row.id);
-    const high = Math.floor(id.getUint32(0) / 2 ** low);
+    const prefix = readUint32(row.id, 0);
+    const high = Math.floor(prefix / 2 ** low);
     out.unary(high - before);
     before = high;
-    out.bits(id.getUint32(0), low);
-    out.bits(id.getUint32(4), 32);
+    out.bits(prefix, low);
+    out.bits(readUint32(row.id, 4), 32);
     writeColumn(out, row, inputs);
     if (isBaseRowId(row.id)) out.bits(row.baseVersion ?? 0, bitsFor(row.digests.length + 1));
     for (const digest of row.digests) out.bits(digest ? 1 : 0, 1);
@@ -134,8 +133,8 @@ export function restoreTable(
   const bare = Array.from({ length: count }, () => {
     const id = new Uint8Array(KEY_ID_LENGTH);
     high += bits.unary(2 ** (32 - low) - 1 - high);
-    viewOf(id).setUint32(0, high * 2 ** low + bits.bits(low));
-    viewOf(id).setUint32(4, bits.bits(32));
+    writeUint32(high * 2 ** low + bits.bits(low), id, 0);
+    writeUint32(bits.bits(32), id, 4);
     const versions = bits.gamma(inputs);
     const column = readColumn(bits, inputs, versions);
     const baseVersion = isBaseRowId(id) ? bits.below(versions + 1) : 0;

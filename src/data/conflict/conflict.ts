@@ -60,18 +60,18 @@ export type Holdings = readonly (Uint8Array | null)[];
  * whose first holder comes first. The same holdings therefore give the same row, whoever builds the table.
  */
 function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8Array[] } {
-  const groups = new Map<string, { digest: Uint8Array; support: number; first: number }>();
-  holdings.forEach((digest, input) => {
-    if (digest === null) return;
-    const group = groups.get(toHex(digest));
-    if (group) group.support++;
-    else groups.set(toHex(digest), { digest, support: 1, first: input });
+  const groups: { digest: Uint8Array; support: number }[] = [];
+  const groupOfInput = holdings.map((digest) => {
+    if (digest === null) return null;
+    const group = groups.find((each) => equalBytes(each.digest, digest)) ?? { digest, support: 0 };
+    if (group.support++ === 0) groups.push(group);
+    return group;
   });
-  const ordered = [...groups.values()].sort((a, b) => b.support - a.support || a.first - b.first);
-  const numbers = new Map(ordered.map((group, i) => [toHex(group.digest), i + 1]));
+  // The sort is stable, so a tie keeps the order of the first holders.
+  groups.sort((a, b) => b.support - a.support);
   return {
-    column: holdings.map((digest) => (digest === null ? 0 : numbers.get(toHex(digest))!)),
-    versions: ordered.map((group) => group.digest),
+    column: groupOfInput.map((group) => (group ? groups.indexOf(group) + 1 : 0)),
+    versions: groups.map(({ digest }) => digest),
   };
 }
 
@@ -147,14 +147,12 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     if (isBaseRowId(row.id)) varint.write(writer, row.baseVersion ?? 0);
     const usual = largestGroup(row.column, row.digests.length);
     varint.write(writer, usual);
-    const exceptions = row.column.flatMap((version, input) =>
-      version === usual ? [] : [[input, version] as const],
-    );
-    varint.write(writer, exceptions.length);
-    for (const [input, version] of exceptions) {
+    varint.write(writer, row.column.filter((version) => version !== usual).length);
+    row.column.forEach((version, input) => {
+      if (version === usual) return;
       varint.write(writer, input);
       varint.write(writer, version);
-    }
+    });
   };
 
   const readRow = (reader: Reader): ConflictRow => {
@@ -287,8 +285,8 @@ export function checkColumn(
     const own = held(row.id);
     const version = row.column[input]!;
     if ((own === null) !== (version === 0)) return 'column-wrong';
-    const shown = row.digests.flatMap((digest) => (digest ? [toHex(digest)] : []));
-    if (new Set(shown).size < shown.length) return 'equal-digests';
+    const shown = row.digests.filter((digest) => digest !== null);
+    if (shown.length > 1 && new Set(shown.map(toHex)).size < shown.length) return 'equal-digests';
     const holdsBase = own !== null && isReserved(row.id, own);
     if (holdsBase !== (version === row.baseVersion)) return 'column-wrong';
     if (own !== null && !holdsBase && !mayBeVersion(row, version, own)) return 'digest-outside-class';

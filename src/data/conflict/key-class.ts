@@ -85,20 +85,21 @@ function existence(held: number, inputs: number, { faults, absence }: ClassRule)
  * @param column the version that each input holds, or 0 for absence
  */
 export function classify(column: readonly number[], rule: ClassRule): KeyClassification {
-  const counts = new Map<number, number>();
-  for (const version of column) counts.set(version, (counts.get(version) ?? 0) + 1);
-  const held = column.length - (counts.get(0) ?? 0);
+  const counts: number[] = [];
+  for (const version of column) {
+    while (counts.length <= version) counts.push(0);
+    counts[version]!++;
+  }
+  const held = column.length - (counts[0] ?? 0);
   const holders = rule.absence === 'vote' ? column.length : held;
   const exists = existence(held, column.length, rule);
   let winner = -1;
   let support = 0;
-  for (const [version, count] of counts) {
-    if (version === 0 && rule.absence === 'abstain') continue;
-    if (count > support || (count === support && version < winner)) {
+  for (let version = rule.absence === 'abstain' ? 1 : 0; version < counts.length; version++)
+    if (counts[version]! > support) {
       winner = version;
-      support = count;
+      support = counts[version]!;
     }
-  }
   const isPartial = rule.abstains === true && winner > 0 && held - support > rule.faults;
   if (support >= settledBound(holders, rule.faults) && !isPartial)
     return { class: 'settled', winner, voterCount: holders, holderCount: held, support, exists };

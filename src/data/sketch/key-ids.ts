@@ -1,5 +1,4 @@
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { littleEndian32 } from '../../crypto/hashes/siphash.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { KEY_ID_LENGTH } from '../conflict/conflict.js';
 import type { SketchItems } from './sketch-items.js';
 import { ITEM_LANES, lanesToBytes } from './sketch-key.js';
@@ -31,8 +30,9 @@ export class KeyIds {
   /** Returns the position of the first item with this id (in hex), or −1. */
   find(id: string): number {
     if (id.length !== 2 * KEY_ID_LENGTH) return -1;
-    const bytes = fromHex(id);
-    return this.#slots[this.#slotOf(littleEndian32(bytes, 0) >>> 0, littleEndian32(bytes, 4) >>> 0)]! - 1;
+    const low = swapBytes(Number.parseInt(id.slice(0, 8), 16));
+    const high = swapBytes(Number.parseInt(id.slice(8), 16));
+    return this.#slots[this.#slotOf(low, high)]! - 1;
   }
 
   /** Returns the id (in hex) of the item at a position. */

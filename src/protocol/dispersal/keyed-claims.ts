@@ -97,7 +97,7 @@ export class KeyedClaims {
   /** Returns the version digest that this bank claims under a key id (hex), the reserved one for a removal, or null. */
   claim(id: string): Uint8Array | null {
     const position = this.#keyIds.find(id);
-    return position < 0 ? null : this.sketch.items.table.bytes(position).subarray(KEY_ID_LENGTH);
+    return position < 0 ? null : this.sketch.items.table.bytes(position).slice(KEY_ID_LENGTH);
   }
 
   /** Returns what this bank holds under a key id, in the terms of the conflict table: see `holdingOf`. */
@@ -120,9 +120,9 @@ export class KeyedClaims {
 
   /** Returns the record that this bank holds under a key id: the claimed one, or without a claim the base's. */
   heldRecord(id: Uint8Array): Entry | null {
-    const name = toHex(id);
-    if (this.#keyIds.find(name) >= 0) return this.find(name)?.entry ?? null;
     const { base, records } = this.claims;
+    const position = this.#keyIds.find(toHex(id));
+    if (position >= 0) return position < records.size ? records.store.entry(records.rows[position]!) : null;
     const row = baseRowOf(base, this.key, id);
     return row && baseEntry(records.schema, row);
   }

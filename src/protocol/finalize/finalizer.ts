@@ -140,16 +140,19 @@ export class Finalizer {
 
   /**
    * Starts collecting the data, once the value is decided and its draft has arrived.
+   * @param accepted the draft that this bank accepted last, which need not be decoded again if it is the decided one
    * @returns the decoded draft, or null if finalization had already started
    */
   begin(
     decision: QuorumCertificate,
     { draft, agreed }: ProposalContents,
     slices: SliceStore,
+    accepted: DecodedDraft | null,
   ): DecodedDraft | null {
     if (this.#decided) return null;
     const newView = verifyDraftProofs(this.context, draft);
-    const read = newView && decodeDraft(this.context, draft, newView);
+    const read =
+      newView && (accepted?.draft === draft ? accepted : decodeDraft(this.context, draft, newView));
     if (!read) return null; // Impossible for a value that a quorum attested to.
     const held = slices.held(read.digest);
     this.#decided = {

@@ -45,8 +45,8 @@ export class RecordExchange {
    * current pass.
    */
   readonly #missing = new Map<string, SettledVersion & { readonly asked: Set<number> }>();
-  /** The records that this bank has, by key id and version digest (hex). */
-  readonly #known = new Map<string, Entry>();
+  /** The winning records that this bank has. */
+  readonly #known = new Map<ConflictRow, Entry>();
   /** The records that this bank serves, by key id (hex). */
   readonly #served = new Map<string, SettledVersion & { readonly entry: Entry }>();
   #attempt = 0;
@@ -60,12 +60,14 @@ export class RecordExchange {
   ) {
     const keyed = context.own.keyed(read.newView.sketchKey);
     for (const settled of settledVersionsOf(read)) {
-      const id = toHex(settled.row.id);
-      const digest = settled.row.digests[settled.version - 1]!;
+      const { row, version, servers } = settled;
+      const id = toHex(row.id);
+      const digest = row.digests[version - 1]!;
       const held = keyed.find(id);
       if (held && equalBytes(held.version, digest)) {
-        this.#known.set(id + toHex(digest), held.entry);
-        if (settled.servers.includes(context.self)) this.#served.set(id, { ...settled, entry: held.entry });
+        this.#known.set(row, held.entry);
+        if (servers.includes(context.self))
+          this.#served.set(id, { row, version, servers, entry: held.entry });
       } else this.#missing.set(id + toHex(digest), { ...settled, asked: new Set() });
     }
   }
@@ -77,8 +79,7 @@ export class RecordExchange {
 
   /** Returns the record of a row's version (from 1), if that is a settled winner that this bank has. */
   record(row: ConflictRow, version: number): Entry | null {
-    const digest = row.digests[version - 1];
-    return (digest && this.#known.get(toHex(row.id) + toHex(digest))) ?? null;
+    return version === row.classification.winner ? (this.#known.get(row) ?? null) : null;
   }
 
   /**
@@ -155,8 +156,10 @@ export class RecordExchange {
         !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
       const item = toHex(id) + toHex(this.#keyed.key.versionDigest(entry.digest));
-      if (!this.#missing.delete(item)) continue;
-      this.#known.set(item, entry);
+      const missing = this.#missing.get(item);
+      if (!missing) continue;
+      this.#missing.delete(item);
+      this.#known.set(missing.row, entry);
       if (this.complete) this.context.outbox.timer(FETCH_TIMER, null);
     }
   }

@@ -30,7 +30,7 @@ import { sketchRequestStatement } from '../wire/statements.js';
 import { type EpochConsensus, verifyAttestations } from './attestations.js';
 import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attester.js';
 import type { SignedCommitment } from './commitment.js';
-import { decodeDraft } from './decoded-draft.js';
+import { type DecodedDraft, decodeDraft } from './decoded-draft.js';
 import {
   agreedUnanimously,
   agreedValue,
@@ -138,6 +138,11 @@ export class View {
   /** Whether this bank is the leader. */
   get leads(): boolean {
     return this.#leader === this.context.self;
+  }
+
+  /** The draft that this bank accepted last in the view, if any. */
+  get decoded(): DecodedDraft | null {
+    return this.#attester.decoded;
   }
 
   /** Whether this bank has begun to use its records in the view, so that it cannot change its run now. */
