@@ -45,5 +45,7 @@ if (ProvenKey.prove.name !== 'remembered') {
   const { proveAll } = ProvenKey;
   ProvenKey.proveAll = (batch, weightedSum) =>
     isCryptoTest() ? proveAll(batch, weightedSum) : proveEach(batch, ProvenKey.prove);
-  ProvenKey.ofSecret = once(ProvenKey.ofSecret);
+  const { ofSecret } = ProvenKey;
+  const ofSecretOnce = once((secretKey: Uint8Array) => ofSecret(secretKey));
+  ProvenKey.ofSecret = (secretKey, bls) => (bls ? ofSecret(secretKey, bls) : ofSecretOnce(secretKey));
 }

@@ -61,11 +61,12 @@ export class ProvenKey {
 
   /**
    * Returns the public key of a secret key. No proof is needed, since the caller has the secret.
+   * @param bls the backend that derives the key; noble by default
    * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
    * @internal
    */
-  static ofSecret(secretKey: Uint8Array): ProvenKey {
-    const bytes = publicKeyOf(secretKey);
+  static ofSecret(secretKey: Uint8Array, bls?: Pick<Bls, 'publicKey'>): ProvenKey {
+    const bytes = bls ? bls.publicKey(secretKey) : publicKeyOf(secretKey);
     return new ProvenKey(proven, bytes);
   }
 

@@ -113,15 +113,16 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
   };
 
   const secret = (secretKey: Uint8Array) => blst.SecretKey.fromBytes(expectSecretKey(secretKey));
+  const publicKey = (secretKey: Uint8Array) => secret(secretKey).toPublicKey().toBytes(true);
 
   return {
     name: 'blst',
 
-    publicKey: (secretKey) => secret(secretKey).toPublicKey().toBytes(true),
+    publicKey,
 
     sign: (secretKey, message) => secret(secretKey).sign(expectAnyBytes(message, 'message')).toBytes(true),
 
-    provePossession,
+    provePossession: (secretKey) => provePossession(secretKey, publicKey(secretKey)),
 
     proveKey: ProvenKey.prove,
 

@@ -157,11 +157,12 @@ export const publicKeyOf = (secretKey: Uint8Array): Uint8Array =>
 
 /**
  * PopProve (§3.3.2): a signature on the public key itself, in its own domain.
+ * @param publicKey the key of `secretKey`, if a faster backend has derived it
  * @returns 96 bytes
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
  */
-export function provePossession(secretKey: Uint8Array): Uint8Array {
-  return coreSign(secretKey, publicKeyOf(secretKey), POSSESSION_DST);
+export function provePossession(secretKey: Uint8Array, publicKey = publicKeyOf(secretKey)): Uint8Array {
+  return coreSign(secretKey, publicKey, POSSESSION_DST);
 }
 
 /** A message and the indices at which it occurs in a list. */

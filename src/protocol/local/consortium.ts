@@ -55,7 +55,10 @@ const ownProvenKeys = new WeakMap<BankKeys, ProvenKey>();
 /** Derives the public keys that belong to `secrets`. */
 export function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
   const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
-  ownProvenKeys.set(keys, secrets.use('bls', ProvenKey.ofSecret));
+  ownProvenKeys.set(
+    keys,
+    secrets.use('bls', (key) => ProvenKey.ofSecret(key, bls)),
+  );
   return keys;
 }
 
