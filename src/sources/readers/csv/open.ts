@@ -1,4 +1,4 @@
-import { isUtf8 } from 'node:buffer';
+import { isAscii, isUtf8, transcode } from 'node:buffer';
 import { PLAIN_DIALECT } from '../../dialects/dialect.js';
 import { decodeTable, type TableText } from '../../encodings/decode-text.js';
 import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodings/encodings.js';
@@ -83,8 +83,12 @@ function isAllUtf8(file: SourceFile): boolean {
   return true;
 }
 
+/** Decodes valid UTF-8. Beyond ASCII, `transcode` is several times faster than V8's own decoder. */
+const decodeUtf8 = (bytes: Buffer): string =>
+  isAscii(bytes) ? bytes.toString('latin1') : transcode(bytes, 'utf8', 'utf16le').toString('utf16le');
+
 function decodeChunk(file: string, { bytes, offset }: Chunk, encoding: LegacyEncoding | 'utf-8'): string {
-  const text = encoding === 'utf-8' && isUtf8(bytes) ? bytes.toString() : decodeStrictly(encoding, bytes);
+  const text = encoding === 'utf-8' && isUtf8(bytes) ? decodeUtf8(bytes) : decodeStrictly(encoding, bytes);
   if (text !== null) return text;
   const at = (encoding === 'utf-8' ? utf8Fault(bytes) : legacyFault(bytes, encoding)).offset;
   const reason = `is not ${encoding}: fix it, or declare the "encoding" in a dialect`;
