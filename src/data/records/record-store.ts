@@ -184,7 +184,8 @@ export class RecordStore implements RecordStorage {
 
   #find(row: number): { readonly piece: Uint8Array; readonly at: number } {
     const start = this.#starts[row]!;
-    return { piece: this.#chunks[Math.floor(start / CHUNK_BYTES)]!, at: start % CHUNK_BYTES };
+    const chunk = Math.floor(start / CHUNK_BYTES);
+    return { piece: this.#chunks[chunk]!, at: start - CHUNK_BYTES * chunk };
   }
 
   /** Reserves `length` bytes in the last chunk or a new one, and returns their start. */
