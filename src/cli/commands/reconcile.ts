@@ -342,7 +342,7 @@ function outputFiles(
     report,
     command,
     ...findings,
-    ...pageDetails(outcome, { skipBadRows }),
+    ...pageDetails(outcome, { skipBadRows }, findings.differences ?? undefined),
     notices: noticeLines(tables),
     hasFiles: true,
   });

@@ -43,7 +43,7 @@ export function* explainJsonl(schema: Schema, explanations: readonly Explanation
   for (const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } of sorted) {
     const declared = schema.fields.find(({ name }) => name === field);
     const shown = declared && typeof value === 'bigint' ? formatValue(declared, value) : value;
-    yield `${JSON.stringify({ key, field, value: shown, rule, supporters, dissenters, margin, class: keyClass, ...(hidden && hidden.length > 0 && { hidden }) })}\n`;
+    yield `${JSON.stringify({ key, field, value: shown, rule, supporters, dissenters, margin, class: keyClass, hidden: hidden?.length ? hidden : undefined })}\n`;
   }
 }
 

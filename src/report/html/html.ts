@@ -42,6 +42,8 @@ const ENTITIES: Readonly<Record<string, string>> = {
 function render(value: HtmlValue): string {
   if (value instanceof Html) return value.markup;
   if (typeof value === 'object') return value.map(({ markup }) => markup).join('');
+  // Most texts are printable ASCII without markup.
+  if (!/[^ -~]|[&<>"']/.test(String(value))) return String(value);
   // HTML allows no control characters, even escaped, and invisible characters would make different texts look
   // alike.
   return printable(String(value))

@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
+import type { Differences } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Report, Timeline } from '../model/report.js';
 import { suspicionInWords } from '../text/bank-words.js';
@@ -45,12 +46,17 @@ export interface ReportPage
  * and parameters.
  * @param details null for naive broadcast, which has none
  * @param options options of the command that the report does not list
+ * @param differences the totals of the breaks, if they are already known
  */
-export function pageDetails(details: OutcomeDetails | null, options: NonNullable<ReportPage['parameters']>) {
+export function pageDetails(
+  details: OutcomeDetails | null,
+  options: NonNullable<ReportPage['parameters']>,
+  differences?: Differences,
+) {
   if (details === null) return { timeline: null, breaks: null, decided: null, parameters: options };
   const { schema, timeline, parameters, reportOf = null } = details;
   return {
-    ...shownResultOf(details),
+    ...shownResultOf(details, differences),
     reportOf,
     timeline,
     parameters: {

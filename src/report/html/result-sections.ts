@@ -38,6 +38,7 @@ export function shownResultOf(
     OutcomeDetails,
     'schema' | 'rowCounts' | 'breaks' | 'patterns' | 'similarKeys' | 'tolerated' | 'unopened' | 'explanations'
   >,
+  differences = differencesOf(details),
 ) {
   return {
     breaks: sortedBreaks(details.breaks).map((each): ShownBreak => {
@@ -45,7 +46,7 @@ export function shownResultOf(
       return { ...each, key, isId: key === each.id };
     }),
     decided: contestedFields(details.schema, details.explanations),
-    differences: differencesOf(details),
+    differences,
     analysis: analysisOf(details),
   };
 }

@@ -77,22 +77,42 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
  */
 export function nameBreak(
   schema: Schema,
-  { id, entry, sides, agreed, ...rest }: Break,
+  {
+    id,
+    entry,
+    field: name,
+    about,
+    state,
+    reason,
+    agreed,
+    holders,
+    dissenters,
+    sides,
+    override,
+    support,
+  }: Break,
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
   const keyText = entry && formatKey(schema, entry.values);
-  const f = schema.fields.findIndex(({ name }) => name === rest.field);
+  const f = schema.fields.findIndex((each) => each.name === name);
   const field = schema.fields[f];
-  const row = !field && entry && rest.state === 'divergent' ? agreedOf(entry.keyDigest) : undefined;
+  const row = !field && entry && state === 'divergent' ? agreedOf(entry.keyDigest) : undefined;
   return {
-    ...rest,
-    ...(row && { agreedRecord: recordOf(schema, row) }),
+    field: name,
+    state,
+    reason,
+    holders,
+    dissenters,
+    support,
     id: toHex(id),
-    key: rest.state === 'unvouched' ? null : keyText,
+    key: state === 'unvouched' ? null : keyText,
     keyText,
     agreed: field && agreed !== undefined ? formatValue(field, agreed) : null,
     difference: field ? differenceOf(field, f, sides, agreed) : null,
-    sides: nameSides(schema, f, sides, rest.holders),
+    sides: nameSides(schema, f, sides, holders),
+    ...(about && { about }),
+    ...(override !== undefined && { override }),
+    ...(row && { agreedRecord: recordOf(schema, row) }),
   };
 }
 
@@ -103,18 +123,18 @@ function nameSides(
   sides: Break['sides'],
   holders: readonly string[],
 ): NamedSide[] {
-  const place = new Map(holders.map((bank, i) => [bank, i]));
   const merged = new Map<string, NamedSide>();
   for (const { banks, holds, entry } of sides) {
     const value = f < 0 || entry === null ? null : formatValue(schema.fields[f]!, entry.values[f] ?? null);
     // Unopened versions may differ from each other, so they are never merged.
     const name = value === null ? `#${merged.size}` : `=${value}`;
     const known = merged.get(name);
-    const all = [...(known?.banks ?? []), ...banks];
     merged.set(name, {
-      banks: all.sort((a, b) => (place.get(a) ?? 0) - (place.get(b) ?? 0)),
+      banks: known
+        ? [...known.banks, ...banks].sort((a, b) => holders.indexOf(a) - holders.indexOf(b))
+        : banks,
       holds,
-      hasRecord: banks.some((bank) => place.has(bank)),
+      hasRecord: banks.some((bank) => holders.includes(bank)),
       value,
       ...(f < 0 && entry !== null && { record: recordOf(schema, entry) }),
     });

@@ -62,8 +62,8 @@ function fits({ column }: ConflictRow, entries: readonly (Entry | null)[], place
 export interface ShownResult {
   readonly seal: Seal;
   readonly outcome: Outcome;
-  /** The outcome with the breaks and explanations that are shown. */
-  readonly shown: Outcome;
+  /** The breaks and explanations that are shown. */
+  readonly shown: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'>;
 }
 
 /**
@@ -85,5 +85,5 @@ export function shownResult(
   if (!sealed?.outcome) return null;
   const { seal, outcome } = sealed;
   const revealed = reportOf === null ? explainWithAllRecords(record, reader, outcome, ids) : null;
-  return { seal, outcome, shown: { ...outcome, ...revealed } };
+  return { seal, outcome, shown: revealed ?? outcome };
 }
