@@ -42,6 +42,8 @@ export default defineConfig({
     setupFiles: ['test/seeded.ts'],
     pool: 'forks',
     maxWorkers: 2,
+    // Simulations allocate many short-lived objects, which a larger young generation collects less often.
+    execArgv: ['--max-semi-space-size=64'],
     projects: [
       {
         extends: true,
