@@ -62,7 +62,7 @@ export class BaseChanges {
     allRemoved.set(this.#removed, removed.length);
     const next = base.apply({
       salt,
-      records: { [Symbol.iterator]: () => mergeRecords(records, written) },
+      records: { [Symbol.iterator]: () => inKeyOrder(records, written) },
       removed: allRemoved.sort(),
       suspended: this.#suspended.sort((a, b) => a - b),
     });
@@ -72,7 +72,7 @@ export class BaseChanges {
 }
 
 /** Merges two lists in key-digest order, without keeping an object for any record of the dataset. */
-function* mergeRecords({ store, rows }: Dataset, others: readonly DecidedRecord[]): Generator<DecidedRecord> {
+function* inKeyOrder({ store, rows }: Dataset, others: readonly DecidedRecord[]): Generator<DecidedRecord> {
   // Allocating the bytes of each record would take longer than hashing them.
   const buffer = new Uint8Array(MAX_RECORD_BYTES);
   let next = 0;

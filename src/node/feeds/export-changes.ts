@@ -56,9 +56,9 @@ export function nullIfRefused(error: unknown): null {
   throw error;
 }
 
-/** Returns a dialect, with its selection of rows, as text. */
-export const rulesOf = (dialect: Dialect): string =>
-  JSON.stringify(dialect, (_, value) => (value instanceof Map ? [...value] : value));
+/** Returns the settings by which a source is read, such as a dialect with its selection of rows, as comparable text. */
+export const rulesOf = (settings: object): string =>
+  JSON.stringify(settings, (_, value) => (value instanceof Map ? [...value] : value));
 
 /** Returns a text that changes whenever a file is written or replaced. */
 export function versionOf(path: string | null): string {

@@ -5,12 +5,10 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 import type { Base, BaseReceiver, BaseStore, BaseSummary } from '../../data/base/base.js';
-import { DIGEST } from '../../data/records/record-store.js';
+import { FAN_OUT, STEP_HEIGHT, topHeight } from '../../protocol/wire/base-messages.js';
 
-/** The number of levels that one request descends. */
-const LEVELS = 4;
-const CHILDREN = 2 ** LEVELS;
 /** The most subtrees or leaves that one request names. */
 export const MAX_PARTS = 1024;
 
@@ -29,7 +27,7 @@ export function baseParts(
   { root, height, indices }: BasePartsRequest,
 ): Uint8Array[] | null {
   const base = bases.get(root);
-  if (!base || height % LEVELS !== 0 || height > 32) return null;
+  if (!base || height % STEP_HEIGHT !== 0 || height > 32) return null;
   if (indices.some((index) => index * 2 ** height >= base.summary.leaves)) return null;
   return indices.map((index) =>
     height === 0 ? base.encodedLeaves(index, 1)[0]! : childHashes(base, height, index),
@@ -37,7 +35,7 @@ export function baseParts(
 }
 
 const childHashes = (base: Base, height: number, index: number): Uint8Array =>
-  base.subtreeHashes(height - LEVELS, index * CHILDREN, CHILDREN);
+  base.subtreeHashes(height - STEP_HEIGHT, index * FAN_OUT, FAN_OUT);
 
 /**
  * Returns a base from the store, after copying it there if necessary. Calls must not overlap.
@@ -49,7 +47,7 @@ export async function copyBase(
   request: (parts: BasePartsRequest) => Promise<Uint8Array[] | null>,
 ): Promise<Base | null> {
   const { root } = summary;
-  const held = equalBytes(root, bases.empty.summary.root) ? bases.empty : bases.get(root);
+  const held = bases.get(root);
   if (held) return held;
   const start = bases.latest;
   const receiver = bases.receive(summary, start);
@@ -61,12 +59,12 @@ export async function copyBase(
       if (height === 0) addLeaves(receiver, indices, parts);
       else {
         const differing = indices.flatMap((index, i) => differingChildren(start, height, index, parts[i]!));
-        if (!(await copy(height - LEVELS, differing))) return false;
+        if (!(await copy(height - STEP_HEIGHT, differing))) return false;
       }
     }
     return true;
   };
-  await copy(LEVELS * Math.ceil(Math.log2(summary.leaves) / LEVELS), [0]);
+  await copy(topHeight(summary.leaves), [0]);
   return receiver.finish();
 }
 
@@ -83,8 +81,8 @@ function addLeaves(receiver: BaseReceiver, numbers: readonly number[], leaves: r
 function differingChildren(base: Base, height: number, index: number, hashes: Uint8Array): number[] {
   const own = childHashes(base, height, index);
   const differing: number[] = [];
-  for (let at = 0; at < hashes.length; at += DIGEST)
-    if (!equalBytes(own.subarray(at, at + DIGEST), hashes.subarray(at, at + DIGEST)))
-      differing.push(index * CHILDREN + at / DIGEST);
+  for (let at = 0; at < hashes.length; at += HASH_LENGTH)
+    if (!equalBytes(own.subarray(at, at + HASH_LENGTH), hashes.subarray(at, at + HASH_LENGTH)))
+      differing.push(index * FAN_OUT + at / HASH_LENGTH);
   return differing;
 }

@@ -205,9 +205,9 @@ export class Node {
 
   /**
    * Takes part in the next epoch with a whole dataset, or with claims against {@link Node.base}, and waits for
-   * its seal. After a restart in the middle of
-   * an epoch, pass the same records again, or those of a later `run`. Pass plain records: under the private profile, the node first
-   * requests the missing OPRF evaluations, waiting for budget renewals if necessary.
+   * its seal. After a restart in the middle of an epoch, pass the same records again, or those of a later `run`.
+   * Pass plain records: under the private profile, the node first requests the
+   * missing OPRF evaluations, waiting for budget renewals if necessary.
    *
    * A bank that lost its log starts only after enough other banks have replied. `outcome` is null if this
    * bank is behind; otherwise compare its `root` with `seal.root` before you use it. A result may be

@@ -82,7 +82,7 @@ type EpochEvent =
  * those that it needs.
  */
 export class RemoteSignerNode {
-  /** The end of the work that has been queued. The queue keeps outputs in order while a base is copied. */
+  /** Keeps outputs in order while a base is copied. */
   readonly #queue = new SerialQueue();
 
   private constructor(

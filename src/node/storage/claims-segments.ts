@@ -80,9 +80,7 @@ export class ClaimsDecoder {
       return;
     }
     const header = decode(headerCodec, segment);
-    const { empty } = this.bases;
-    const base = equalBytes(header.base, empty.summary.root) ? empty : this.bases.get(header.base);
-    this.#header = { ...header, base };
+    this.#header = { ...header, base: this.bases.get(header.base) };
   }
 
   /** Returns the claims, or null if records are missing, the store lacks the base, or the claims do not fit it. */

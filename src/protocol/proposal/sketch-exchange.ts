@@ -41,7 +41,7 @@ import { differenceLimit } from './draft.js';
 import type { VerifiedNewView } from './new-view.js';
 
 /**
- * Returns the most symbols that may accompany a commitment to so many claims. The leader has revealed
+ * Returns the most symbols that may accompany a commitment to `claims` claims. The leader has revealed
  * nothing of its own yet, and may have inflated the difference in the previous epoch to get more symbols now.
  * So these symbols must decode only a small part of the bank's table, which has at most as many
  * records as the base and the claims together.

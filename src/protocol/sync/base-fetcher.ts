@@ -118,7 +118,7 @@ class Descent {
     if (subtrees.length > 0) this.#levels.push({ height, subtrees });
   }
 
-  /** Stores leaves. Adjacent subtrees are joined, because each call of the receiver is a transaction. */
+  /** Stores leaves. Adjacent subtrees are joined, because the receiver rewrites a block for each call. */
   #store(parents: readonly Subtree[], leaves: BasePartMessage['children']): void {
     let start = 0;
     for (let end = 1; end <= leaves.length; end++) {

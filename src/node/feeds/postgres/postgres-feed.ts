@@ -19,6 +19,7 @@ import { limitsOf, quotedName } from '../../../sources/options.js';
 import { cellParser, createConnection, setFormats } from '../../../sources/readers/postgres/connection.js';
 import { importOptional, sourceError } from '../../../sources/source-error.js';
 import type { ExportSettings } from '../../service/data-source.js';
+import { rulesOf } from '../export-changes.js';
 import type { Feed, FeedSink } from '../feed.js';
 import {
   type FeedTarget,
@@ -158,9 +159,6 @@ interface Link {
   readonly signal: AbortSignal;
   fail(error: unknown): void;
 }
-
-const rulesOf = (target: FeedTarget): string =>
-  JSON.stringify(target, (_, value) => (value instanceof Map ? [...value] : value));
 
 async function createSlot({ stream, target }: Link, slot: string): Promise<void> {
   try {
