@@ -12,12 +12,12 @@ import {
   rowDigests,
 } from '../../data/base/numbered-claims.js';
 import { holdingOf, isBaseRowId } from '../../data/conflict/base-version.js';
-import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
+import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict-row.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { KeyIds } from '../../data/sketch/key-ids.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
-import { SketchKey } from '../../data/sketch/sketch-key.js';
+import { lanesToBytes, SketchKey } from '../../data/sketch/sketch-key.js';
 import { RecordsDigest } from './records-digest.js';
 
 /** A claimed record, found by its key id. */
@@ -97,7 +97,7 @@ export class KeyedClaims {
   /** Returns the version digest that this bank claims under a key id (hex), the reserved one for a removal, or null. */
   claim(id: string): Uint8Array | null {
     const position = this.#keyIds.find(id);
-    return position < 0 ? null : this.sketch.items.table.bytes(position).slice(KEY_ID_LENGTH);
+    return position < 0 ? null : this.#versionAt(position);
   }
 
   /** Returns what this bank holds under a key id, in the terms of the conflict table: see `holdingOf`. */
@@ -114,8 +114,13 @@ export class KeyedClaims {
     return {
       entry,
       index: this.#indices?.[position] ?? position,
-      version: this.key.versionDigest(entry.digest),
+      version: this.#versionAt(position),
     };
+  }
+
+  #versionAt(position: number): Uint8Array {
+    const { lanes, width } = this.sketch.items.table;
+    return lanesToBytes(lanes, width * position + KEY_ID_LENGTH / 4, VERSION_DIGEST_LENGTH);
   }
 
   /** Returns the record that this bank holds under a key id: the claimed one, or without a claim the base's. */
