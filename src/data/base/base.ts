@@ -107,6 +107,8 @@ export interface Base {
    * contain records and salts, and leaf 0 contains the base's secret. `hashEncodedLeaves` gives their hashes.
    */
   encodedLeaves(from: number, count: number): Uint8Array[];
+  /** @internal Yields the stored blocks of leaves, which must not be modified. Equal blocks give equal {@link rows}. */
+  blocks(): Iterable<Uint8Array>;
   /** @internal Yields all rows in order of their numbers, reading the storage sequentially. */
   rows(): Iterable<BaseRow>;
   /**

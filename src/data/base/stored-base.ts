@@ -70,15 +70,20 @@ export class StoredBase implements Base {
     return null;
   }
 
+  *blocks(): Iterable<Uint8Array> {
+    for (let block = 0; block * BLOCK_LEAVES < this.summary.leaves; block++)
+      yield this.#versions.readUncached(this.version, PAGES.blocks + block);
+  }
+
   *rows(): Iterable<BaseRow> {
-    for (let first = 0; first < this.summary.leaves; first += BLOCK_LEAVES) {
-      const leaves = leavesInBlock(
-        this.#versions.readUncached(this.version, PAGES.blocks + first / BLOCK_LEAVES),
-      );
+    let first = 0;
+    for (const block of this.blocks()) {
+      const leaves = leavesInBlock(block);
       for (let slot = 0; slot < leaves.length; slot++) {
         const row = rowOf(this.format, first + slot, leaves[slot]!);
         if (row) yield row;
       }
+      first += BLOCK_LEAVES;
     }
   }
 

@@ -297,14 +297,13 @@ const revealsClosedVersion = (
   digests.some((digest, v) => digest !== null && !places.some((place) => column[place] === v + 1));
 
 function keysOfRows(requests: readonly ReconcileRequest[]): Map<string, string> {
-  const keys = new Map<string, string>();
-  for (const { local, versions, baseRows } of requests) {
-    for (const [row, { keyDigest }] of baseRows) keys.set(toHex(row.id), toHex(keyDigest));
-    for (const [row, entry] of local) keys.set(toHex(row.id), toHex(entry.keyDigest));
-    for (const [row, entries] of versions)
-      for (const entry of entries) if (entry) keys.set(toHex(row.id), toHex(entry.keyDigest));
-  }
-  return keys;
+  const keys = new Map<string, Uint8Array>();
+  for (const { table, local, versions, baseRows } of requests)
+    for (const row of table.rows) {
+      const known = versions.get(row)?.findLast(Boolean) ?? local.get(row) ?? baseRows.get(row);
+      if (known) keys.set(toHex(row.id), known.keyDigest);
+    }
+  return new Map([...keys].map(([id, keyDigest]) => [id, toHex(keyDigest)]));
 }
 
 /** Returns the records that all given datasets hold, apart from some keys (hex). Returns null if none is given. */

@@ -31,7 +31,7 @@ import { checkInputs, checkVersions, findOutliers, SlotChecker } from './inclusi
 import { ScheduleChecker } from './leader-schedule.js';
 import { PrivacyChecker } from './privacy.js';
 import { RecoveryChecker } from './recovery.js';
-import { checkRows, withoutUnanimous } from './result.js';
+import { checkRows, haveSameBlocks, type RemainingRows, withoutUnanimous } from './result.js';
 import { SketchChecker } from './sketches.js';
 import { checkProofs, checkStatistics } from './statistics.js';
 import { TimingChecker } from './timing.js';
@@ -438,6 +438,7 @@ export class InvariantChecker {
         this.#alarm('result', `${nameKey(key)} settled without most of its honest holders`);
     }
     const results: { readonly bank: number; readonly rows: readonly OutcomeRow[] }[] = [];
+    let remaining: RemainingRows | undefined;
     for (const [bank, { outcome }] of this.#sealed) {
       const request = requests.get(bank);
       const whole = request && checkVersions(this.facts, truth, bank, request, this.#alarm);
@@ -445,9 +446,11 @@ export class InvariantChecker {
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#alarm('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
-      const { keys, rows } = withoutUnanimous(truth, outcome);
+      if (!remaining || !haveSameBlocks(remaining.base, outcome.base))
+        remaining = withoutUnanimous(truth, outcome.base);
+      const rows = remaining.rows.concat(outcome.list.rows);
       results.push({ bank, rows });
-      for (const fault of checkRows(this.facts, keys, inputs, rows, whole === true))
+      for (const fault of checkRows(this.facts, remaining.keys, inputs, rows, whole === true))
         this.#alarm('result', `${this.#name(bank)} ${fault}`);
       for (const fault of request
         ? checkBreaks(this.facts, truth, request, { breaks: outcome.breaks, rows })

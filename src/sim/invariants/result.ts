@@ -1,7 +1,6 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
-import type { BaseRow } from '../../data/base/base.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { Base, BaseRow } from '../../data/base/base.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
-import type { Result } from '../../data/outcome/result.js';
 import { compareDigests, searchKey } from '../../data/records/key-order.js';
 import { decodeRecord, MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { DIGEST } from '../../data/records/record-store.js';
@@ -175,14 +174,27 @@ export const isNear = (a: Value | undefined, b: Value, tolerance: bigint | null)
 export const decidedIn = (rows: readonly OutcomeRow[]): ReadonlyMap<string, OutcomeRow['values']> =>
   new Map(rows.map((row) => [toHex(row.keyDigest), row.values]));
 
-/**
- * Compares a result with the unanimous records byte for byte, trusting no root, and returns what is left for
- * {@link checkRows}: all other rows, and the ground truth about all keys that no row has matched.
- */
-export function withoutUnanimous(
-  truth: GroundTruth,
-  { base, list }: Result,
-): { readonly keys: ReadonlyMap<string, TrueKey>; readonly rows: readonly OutcomeRow[] } {
+/** Returns whether two bases store the same bytes. It trusts no root. */
+export function haveSameBlocks(a: Base, b: Base): boolean {
+  const others = [...b.blocks()];
+  const blocks = [...a.blocks()];
+  // The stores of a simulation share equal pages, which then need no comparison.
+  const isSame = (x: Uint8Array, y: Uint8Array): boolean =>
+    (x.buffer === y.buffer && x.byteOffset === y.byteOffset && x.length === y.length) || equalBytes(x, y);
+  return blocks.length === others.length && blocks.every((block, i) => isSame(block, others[i]!));
+}
+
+/** The part of a base that {@link checkRows} has to check. */
+export interface RemainingRows {
+  readonly base: Base;
+  /** The ground truth about all keys, apart from the unanimous records that the base has. */
+  readonly keys: ReadonlyMap<string, TrueKey>;
+  /** The other unsuspended rows of the base. */
+  readonly rows: readonly OutcomeRow[];
+}
+
+/** Compares a base with the unanimous records byte for byte, and returns what has no match. */
+export function withoutUnanimous(truth: GroundTruth, base: Base): RemainingRows {
   const { schema, store, rows: unanimous } = truth.unanimous;
   const isMatched = new Uint8Array(unanimous.length);
   const record = new Uint8Array(MAX_RECORD_BYTES);
@@ -212,5 +224,5 @@ export function withoutUnanimous(
     const key = toHex(store.entry(row).keyDigest);
     keys.set(key, truth.get(key)!);
   }
-  return { keys, rows: rows.concat(list.rows) };
+  return { base, keys, rows };
 }

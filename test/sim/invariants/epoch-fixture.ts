@@ -53,12 +53,21 @@ interface Sealed {
   readonly root?: number;
   readonly value?: number;
   readonly rows?: readonly Pick<Entry, 'keyDigest' | 'values'>[] | null;
+  /** The records of the result's base. `rows` are those of its list. */
+  readonly stored?: Dataset;
   readonly inputs?: readonly number[];
   /** The banks that signed the result. `signers` are those that signed the commit certificate. */
   readonly executors?: readonly number[];
   readonly signers?: readonly number[];
 }
 const EMPTY_BASE = memoryBases({ schema, oprf: null }).empty;
+const baseOf = ({ entries }: Dataset) =>
+  memoryBases({ schema, oprf: null }).empty.apply({
+    salt: bytes(1),
+    records: entries,
+    removed: new Uint32Array(0),
+    suspended: [],
+  });
 
 /** Returns a `sealed` output with the parts of a seal that the invariant checker reads. */
 export function sealed({
@@ -66,6 +75,7 @@ export function sealed({
   root = 1,
   value = 1,
   rows = RIGHT,
+  stored,
   inputs = [0, 1, 2, 3],
   executors = [0, 1, 2],
   signers = [0, 1, 2],
@@ -81,7 +91,7 @@ export function sealed({
       executors,
       commit: { signers, value: bytes(value) },
     },
-    outcome: rows && { base: EMPTY_BASE, list: { rows } },
+    outcome: rows && { base: stored ? baseOf(stored) : EMPTY_BASE, list: { rows } },
     inputs,
   } as unknown as Output;
 }

@@ -24,6 +24,20 @@ describe('the result', () => {
     expect(judge({ sealed: { 1: { rows: [RIGHT[0]!, altered] } } })).toHaveLength(1);
   });
 
+  it('is wrong when one bank’s base alters, lacks or repeats a unanimous record', () => {
+    const all = { rows: [], stored: datasetOf([1, 'a'], [2, 'b']) };
+    expect(judge({ all })).toEqual([]);
+    for (const wrong of [
+      { stored: datasetOf([1, 'z'], [2, 'b']) },
+      { stored: datasetOf([1, 'ab'], [2, 'b']) },
+      { stored: datasetOf([2, 'b']) },
+      { rows: [{ keyDigest: RIGHT[0]!.keyDigest, values: [1n, 'z'] }] },
+    ])
+      expect(judge({ all, sealed: { 1: wrong } })).toEqual([
+        expect.stringMatching(/^result: epoch 0: east decided key /),
+      ]);
+  });
+
   it('is wrong when a settled or a unanimous key is missing, or a value of it is open', () => {
     const open = { keyDigest: RIGHT[1]!.keyDigest, values: [2n, undefined] as unknown as Entry['values'] };
     for (const rows of [[RIGHT[0]!], [RIGHT[1]!], [RIGHT[0]!, open]])
