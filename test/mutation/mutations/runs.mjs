@@ -89,7 +89,7 @@ export const runs = [
       {
         file: 'protocol/finalize/common-records-sync.ts',
         find: 'else this.#gaveUp = inputs.includes(context.self);',
-        replace: 'else if (inputs.includes(context.self)) this.#entries = common.entries;',
+        replace: 'else if (inputs.includes(context.self)) this.#common = common;',
       },
     ],
     campaign: 'runs',
