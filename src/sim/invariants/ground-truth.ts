@@ -174,7 +174,7 @@ export class GroundTruth {
 }
 
 /** Classifies a key from what each input holds under it. */
-export function classifyKey(
+function classifyKey(
   held: readonly (string | null)[],
   { faults, schema }: Pick<CheckerFacts, 'faults' | 'schema'>,
 ): ExpectedClassification {
