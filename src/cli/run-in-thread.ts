@@ -16,7 +16,7 @@ export interface CommandThreadData {
 /** The interval at which the elapsed time in the progress line is updated. */
 const TICK_MS = 1000;
 
-/** V8's settings for `reconcile`. They affect only its cost. */
+/** V8's settings for `reconcile`. They affect only its cost. Every supported V8 must know each, or it prints an error. */
 const RECONCILE_FLAGS = [
   // The records are in buffers outside a small heap, and by default every few megabytes start a full collection.
   '--initial-old-space-size=128',
@@ -25,7 +25,6 @@ const RECONCILE_FLAGS = [
   // Hundreds of functions run for a short time each, so most inlining and loop peeling cost more to compile than they save.
   '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
-  '--no-polymorphic-inlining',
   '--no-turbo-inline-array-builtins',
   '--no-turbo-loop-peeling',
 ];
