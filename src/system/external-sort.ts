@@ -1,119 +1,175 @@
 // Sorts more texts than fit in memory, by an external merge sort (Knuth, The Art of Computer Programming, §5.4).
+// Texts stay in buffers throughout, because a string for each would take longer to collect than to sort.
 import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { asOutput, outputError } from './errors.js';
 import { SECRET_FILE, temporaryBeside } from './output.js';
 
-/** The number of bytes of texts that are sorted in memory at a time. */
+/** The number of bytes that are sorted in memory at a time. */
 const RUN_BYTES = 2 ** 23;
-/** The number of texts of a run that are written and read together. A merge holds one such block of each run. */
-const BLOCK_TEXTS = 128;
+/** The number of bytes of a run that are written and read together. A merge holds one such block of each run. */
+const BLOCK_BYTES = 2 ** 16;
+/** The number of texts that are taken in between two pauses. */
+const TEXTS_PER_STEP = 4096;
+/** An entry is the lengths of its key and its text, in four bytes each, followed by both. */
+const HEADER = 8;
 
-/** A well-formed text with the key by which it is sorted. */
+/** A text in UTF-8 with the key by which it is sorted. Both are copied before the next one is taken. */
 export interface KeyedText {
-  readonly key: string;
-  readonly text: string;
+  readonly key: Uint8Array;
+  readonly text: Uint8Array;
 }
 
 /**
- * Yields the texts in ascending order of the UTF-16 code units of their keys. Beyond `runBytes` bytes, sorted runs go
- * to a file in the system's temporary folder. The file has no name while it is in use, so not even a crash leaves it
- * behind. An empty text is yielded at once, which lets the caller pause during a long sort.
+ * Yields the texts in ascending order of the bytes of their keys, joined into pieces of about 64 kB. Beyond `runBytes`
+ * bytes, sorted runs go to a file in the system's temporary folder. The file has no name while it is in use, so not
+ * even a crash leaves it behind. While the texts are being taken, an empty piece now and then lets the caller pause.
  * @throws `OUTPUT_FAILED` if that file cannot be written or read
  */
 export function* sortTexts(texts: Iterable<KeyedText>, runBytes = RUN_BYTES): Generator<string> {
-  const runs: Iterable<Buffer>[] = [];
+  const runs: Iterator<Buffer>[] = [];
   const run = new Run();
   let file: RunFile | null = null;
+  let count = 0;
   try {
-    for (const { key, text } of texts) {
-      if (text === '') {
-        yield text;
-        continue;
-      }
-      run.add(key, text);
+    for (const text of texts) {
+      run.add(text);
+      if (++count % TEXTS_PER_STEP === 0) yield '';
       if (run.size < runBytes) continue;
       file ??= new RunFile();
       runs.push(file.write(run.drain()));
     }
-    for (const { text } of mergeAll([...runs, run.drain()].map(decodeBlocks))) yield text;
+    yield* merge([...runs, run.drain()]);
   } finally {
     file?.close();
   }
 }
 
-/** Texts that wait to be sorted. They are in one reused buffer, because strings would burden the garbage collector. */
-class Run {
-  #bytes = Buffer.alloc(0);
-  /** The number of texts. The arrays are reused too, so they may be longer. */
-  #count = 0;
-  readonly #keys: string[] = [];
-  /** The length of each text in code units. */
-  readonly #lengths: number[] = [];
-  /** The offset of each text in the buffer, and then that of their end. */
-  readonly #starts = [0];
+/** A buffer that grows at its end, and is used again after it has been emptied. */
+class Appender {
+  bytes = Buffer.alloc(0);
+  size = 0;
 
-  /** The number of bytes of the texts. */
-  get size(): number {
-    return this.#starts[this.#count]!;
+  /** Adds this many bytes, which the caller then writes, and returns their offset. */
+  extend(length: number): number {
+    const at = this.size;
+    this.size += length;
+    if (this.size > this.bytes.length) this.bytes = Buffer.concat([this.bytes], 2 * this.size);
+    return at;
   }
 
-  add(key: string, text: string): void {
+  append(source: Uint8Array, from: number, to: number): void {
+    const at = this.extend(to - from);
+    this.bytes.set(new Uint8Array(source.buffer, source.byteOffset + from, to - from), at);
+  }
+
+  /** Empties the buffer, and returns its contents, which are valid until it is next extended. */
+  drain(): Buffer {
     const { size } = this;
-    // A code unit takes at most three bytes in UTF-8.
-    const needed = size + 3 * text.length;
-    if (needed > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * needed);
-    this.#keys[this.#count] = key;
-    this.#lengths[this.#count] = text.length;
-    this.#starts[++this.#count] = size + this.#bytes.write(text, size);
+    this.size = 0;
+    return this.bytes.subarray(0, size);
+  }
+}
+
+const lengthAt = (bytes: Buffer, at: number): number =>
+  bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+const textStart = (bytes: Buffer, entry: number): number => entry + HEADER + lengthAt(bytes, entry);
+const entryEnd = (bytes: Buffer, entry: number): number =>
+  textStart(bytes, entry) + lengthAt(bytes, entry + 4);
+
+/** Compares the keys of two entries. */
+function compareKeys(left: Buffer, a: number, right: Buffer, b: number): number {
+  const leftLength = lengthAt(left, a);
+  const rightLength = lengthAt(right, b);
+  const end = HEADER + Math.min(leftLength, rightLength);
+  for (let i = HEADER; i < end; i++) if (left[a + i] !== right[b + i]) return left[a + i]! - right[b + i]!;
+  return leftLength - rightLength;
+}
+
+/** The entries that wait to be sorted. */
+class Run {
+  readonly #entries = new Appender();
+  #starts: number[] = [];
+
+  /** The number of bytes of the entries. */
+  get size(): number {
+    return this.#entries.size;
   }
 
-  /** Yields the sorted texts in blocks, and empties the run. A block is a JSON line of keys and lengths, then the texts. */
+  add({ key, text }: KeyedText): void {
+    const at = this.#entries.extend(HEADER + key.length + text.length);
+    const { bytes } = this.#entries;
+    bytes.writeUInt32LE(key.length, at);
+    bytes.writeUInt32LE(text.length, at + 4);
+    bytes.set(key, at + HEADER);
+    bytes.set(text, at + HEADER + key.length);
+    this.#starts.push(at);
+  }
+
+  /** Empties the run, and yields its sorted entries in blocks. A block is valid until the next one is taken. */
   *drain(): Generator<Buffer> {
-    const keys = this.#keys;
-    const starts = this.#starts;
-    const { buffer, byteOffset } = this.#bytes;
-    const order = Array.from({ length: this.#count }, (_, i) => i).sort((a, b) =>
-      keys[a]! < keys[b]! ? -1 : 1,
-    );
-    for (let from = 0; from < order.length; from += BLOCK_TEXTS) {
-      const block = order.slice(from, from + BLOCK_TEXTS);
-      const header = JSON.stringify([block.map((i) => keys[i]), block.map((i) => this.#lengths[i])]);
-      const texts = block.map(
-        (i) => new Uint8Array(buffer, byteOffset + starts[i]!, starts[i + 1]! - starts[i]!),
-      );
-      yield Buffer.concat([Buffer.from(`${header}\n`), ...texts]);
+    const bytes = this.#entries.drain();
+    const starts = this.#starts.sort((a, b) => compareKeys(bytes, a, bytes, b));
+    this.#starts = [];
+    const block = new Appender();
+    for (const start of starts) {
+      block.append(bytes, start, entryEnd(bytes, start));
+      if (block.size >= BLOCK_BYTES) yield block.drain();
     }
-    this.#count = 0;
+    if (block.size > 0) yield block.drain();
   }
 }
 
-function* decodeBlocks(blocks: Iterable<Buffer>): Generator<KeyedText> {
-  for (const block of blocks) {
-    const headerEnd = block.indexOf('\n');
-    const [keys, lengths] = JSON.parse(block.toString('utf8', 0, headerEnd)) as [string[], number[]];
-    const texts = block.toString('utf8', headerEnd + 1);
-    for (let i = 0, at = 0; i < keys.length; at += lengths[i++]!)
-      yield { key: keys[i]!, text: texts.slice(at, at + lengths[i]!) };
-  }
+/** The least entry of a sorted run that has not been merged yet. */
+interface Cursor {
+  readonly blocks: Iterator<Buffer>;
+  block: Buffer;
+  at: number;
 }
 
-/** Merges one or more sorted runs in a balanced tree of pairs. */
-function mergeAll(runs: readonly Iterable<KeyedText>[]): Iterable<KeyedText> {
-  if (runs.length === 1) return runs[0]!;
-  const half = runs.length >> 1;
-  return merge(mergeAll(runs.slice(0, half)), mergeAll(runs.slice(half)));
+const compareCursors = (a: Cursor, b: Cursor): number => compareKeys(a.block, a.at, b.block, b.at);
+
+/** Merges sorted runs through a binary heap of their cursors, and yields the texts in pieces. */
+function* merge(runs: readonly Iterator<Buffer>[]): Generator<string> {
+  const heap = runs
+    .map((blocks): Cursor => ({ blocks, block: blocks.next().value, at: 0 }))
+    .filter(({ block }) => block !== undefined)
+    .sort(compareCursors);
+  const piece = new Appender();
+  while (heap.length > 0) {
+    const least = heap[0]!;
+    const end = entryEnd(least.block, least.at);
+    piece.append(least.block, textStart(least.block, least.at), end);
+    if (piece.size >= BLOCK_BYTES) yield piece.drain().toString();
+    least.at = end;
+    if (end === least.block.length && !readBlock(least)) {
+      heap[0] = heap.at(-1)!;
+      heap.pop();
+    }
+    siftDown(heap);
+  }
+  if (piece.size > 0) yield piece.drain().toString();
 }
 
-function* merge(left: Iterable<KeyedText>, right: Iterable<KeyedText>): Generator<KeyedText> {
-  const rest = right[Symbol.iterator]();
-  let next = rest.next();
-  for (const text of left) {
-    for (; !next.done && next.value.key < text.key; next = rest.next()) yield next.value;
-    yield text;
+/** Moves a cursor to the next block of its run, and returns whether there is one. */
+function readBlock(cursor: Cursor): boolean {
+  const next = cursor.blocks.next();
+  if (next.done) return false;
+  cursor.block = next.value;
+  cursor.at = 0;
+  return true;
+}
+
+/** Restores the order of a heap whose first element has changed. */
+function siftDown(heap: Cursor[]): void {
+  for (let parent = 0, child = 1; child < heap.length; parent = child, child = 2 * child + 1) {
+    if (child + 1 < heap.length && compareCursors(heap[child + 1]!, heap[child]!) < 0) child++;
+    const moved = heap[parent]!;
+    if (compareCursors(moved, heap[child]!) <= 0) return;
+    heap[parent] = heap[child]!;
+    heap[child] = moved;
   }
-  for (; !next.done; next = rest.next()) yield next.value;
 }
 
 /** A temporary file of sorted runs. */
@@ -126,7 +182,7 @@ class RunFile {
     rmSync(this.#path);
   }
 
-  /** Appends a run, and returns a generator that reads it back. */
+  /** Appends a run, and returns a generator that reads it back. A block is valid until the next one is taken. */
   write(blocks: Iterable<Buffer>): Generator<Buffer> {
     const start = this.#size;
     const lengths: number[] = [];
@@ -143,13 +199,14 @@ class RunFile {
   }
 
   *#read(start: number, lengths: readonly number[]): Generator<Buffer> {
+    const block = new Appender();
     let position = start;
     for (const length of lengths) {
-      const block = Buffer.allocUnsafe(length);
-      const read = asOutput(this.#path, () => readSync(this.#file, block, 0, length, position));
+      block.extend(length);
+      const read = asOutput(this.#path, () => readSync(this.#file, block.bytes, 0, length, position));
       if (read < length) outputError(this.#path, 'it is shorter than what was written');
       position += length;
-      yield block;
+      yield block.drain();
     }
   }
 }

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { utf8 } from '../../src/crypto/encoding/bytes.js';
 import { sortTexts } from '../../src/system/external-sort.js';
 import { Folder } from '../cli/folder.js';
 
@@ -9,39 +10,53 @@ function useTemporaryFolder(path: string): void {
   onTestFinished(() => void vi.unstubAllEnvs());
 }
 
-const keyed = (texts: readonly string[]) => texts.map((text) => ({ key: text, text }));
+const keyed = (texts: readonly string[]) => texts.map((text) => ({ key: utf8(text), text: utf8(text) }));
+const joined = (pieces: Iterable<string>): string => [...pieces].join('');
 
 describe('sortTexts', () => {
   it('sorts as an array does, whatever the length of a run', () => {
-    const text = fc.string({ unit: 'binary', minLength: 1, maxLength: 3 });
-    const key = fc.oneof(text, fc.constantFrom('', '\n', '\0', '\ud800'));
-    const texts = fc.uniqueArray(fc.record({ key, text }), { selector: (each) => each.key, size: 'medium' });
+    const text = fc.string({ unit: 'binary', maxLength: 3 }).map(utf8);
+    const key = fc
+      .array(fc.constantFrom(0, 1, 128, 255), { maxLength: 4 })
+      .map((each) => Uint8Array.from(each));
+    const texts = fc.uniqueArray(fc.record({ key, text }), {
+      selector: ({ key }) => String(key),
+      size: 'medium',
+    });
     fc.assert(
-      fc.property(texts, fc.integer({ min: 1, max: 100 }), (each, runBytes) => {
-        const sorted = each.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-        expect([...sortTexts(each, runBytes)]).toEqual(sorted.map((one) => one.text));
+      fc.property(texts, fc.integer({ min: 1, max: 200 }), (each, runBytes) => {
+        const sorted = each.toSorted((a, b) => Buffer.compare(a.key, b.key));
+        expect(joined(sortTexts(each, runBytes))).toBe(
+          Buffer.concat(sorted.map((one) => one.text)).toString(),
+        );
       }),
     );
   });
 
-  it('merges runs of several blocks, from a file that has no name', () => {
+  it('merges runs of several blocks into pieces of whole texts, from a file that has no name', () => {
     const folder = new Folder();
     onTestFinished(() => folder.remove());
     useTemporaryFolder(folder.path);
-    const texts = Array.from({ length: 5000 }, (_, i) => String((i * 7919) % 4001));
-    const sorted = sortTexts(keyed(texts), 3000);
+    const texts = Array.from({ length: 4000 }, (_, i) => `${(i * 7919) % 3001}${'é'.repeat(i % 97)}\n`);
+    texts.push(`${'5'.repeat(200_000)}\n`);
+    const sorted = sortTexts(keyed(texts), 150_000);
     const first = sorted.next().value;
     expect(readdirSync(folder.path)).toEqual([]);
-    expect([first, ...sorted]).toEqual(texts.toSorted());
+    const pieces = [first, ...sorted];
+    expect(joined(pieces)).toBe(joined(texts.toSorted()));
+    expect(pieces.length).toBeGreaterThan(5);
+    expect(pieces.filter((piece) => !piece.endsWith('\n'))).toEqual([]);
   });
 
-  it('yields an empty text at once', () => {
-    expect([...sortTexts(keyed(['b', 'a', '']))]).toEqual(['', 'a', 'b']);
+  it('lets the caller pause before it has taken all texts', () => {
+    const texts = keyed(Array.from({ length: 5000 }, String))[Symbol.iterator]();
+    expect(sortTexts(texts).next().value).toBe('');
+    expect(texts.next().done).toBe(false);
   });
 
   it('needs the temporary folder only beyond one run, and names it if that fails', () => {
     useTemporaryFolder('/no/such/folder');
-    expect([...sortTexts(keyed(['b', 'a']), 3)]).toEqual(['a', 'b']);
+    expect(joined(sortTexts(keyed(['b', 'a']), 100))).toBe('ab');
     expect(() => [...sortTexts(keyed(['b', 'a']), 1)]).toThrow(/folder.*no such file or directory/);
   });
 });

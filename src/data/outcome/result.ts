@@ -4,7 +4,7 @@
  * everything else, so its size is bounded by the conflict table. The functions here read both as one table.
  */
 
-import { compareBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   bool,
   type Codec,
@@ -88,10 +88,13 @@ export interface Result {
   readonly list: ResultList;
 }
 
+/** A row in the form in which a result holds it: with its canonical bytes if it is in the base, or else its values. */
+export type StoredRow = BaseRow | OutcomeRow;
+
 /** A key whose row differs between two results. A side is null if that result has no row for the key. */
-export interface RowChange {
-  readonly before: OutcomeRow | null;
-  readonly after: OutcomeRow | null;
+export interface RowChange<Row> {
+  readonly before: Row | null;
+  readonly after: Row | null;
 }
 
 /** Returns the number of rows, including the partial ones. */
@@ -101,10 +104,15 @@ export function countRows(result: Result): number {
 }
 
 /** Yields all rows without keeping any: those of the base in the order of their numbers, then those of the list. */
-export function* resultRows(result: Result): Generator<OutcomeRow> {
+export function* storedRows(result: Result): Generator<StoredRow> {
   const { base, list } = result;
-  for (const row of base.rows()) if (!row.isSuspended) yield decodeRow(base, row);
+  for (const row of base.rows()) if (!row.isSuspended) yield row;
   yield* list.rows;
+}
+
+/** Yields the {@link storedRows} with their values. */
+export function* resultRows(result: Result): Generator<OutcomeRow> {
+  for (const row of storedRows(result)) yield decodeRow(result, row);
 }
 
 /** Returns all rows in key-digest order. It makes an object for each, so use {@link resultRows} for large tables. */
@@ -114,7 +122,7 @@ export const sortedRows = (result: Result): OutcomeRow[] =>
 /** Returns the row of a key, or null if it has none, given the plain digest of that key under either profile. */
 export function findRow(result: Result, plainKeyDigest: Uint8Array): ListedRow | null {
   const row = result.base.find(plainKeyDigest);
-  if (row && !row.isSuspended) return decodeRow(result.base, row);
+  if (row && !row.isSuspended) return decodeRow(result, row);
   return listedRows(result).get(toHex(plainKeyDigest)) ?? null;
 }
 
@@ -124,9 +132,9 @@ export function findRow(result: Result, plainKeyDigest: Uint8Array): ListedRow |
  * the changes and the lists.
  * @param earlier null for the empty table
  */
-export function* resultChanges(earlier: Result | null, later: Result): Generator<RowChange> {
+export function* storedChanges(earlier: Result | null, later: Result): Generator<RowChange<StoredRow>> {
   if (!earlier) {
-    for (const after of resultRows(later)) yield { before: null, after };
+    for (const after of storedRows(later)) yield { before: null, after };
     return;
   }
   const listed = new Map([...listedRows(earlier), ...listedRows(later)]);
@@ -136,21 +144,31 @@ export function* resultChanges(earlier: Result | null, later: Result): Generator
     const change = { before: findRow(earlier, key), after: findRow(later, key) };
     if (isChange(change)) yield change;
   }
-  const visible = (row: BaseRow | null) => (row && !row.isSuspended ? decodeRow(later.base, row) : null);
+  const visible = (row: BaseRow | null) => (row && !row.isSuspended ? row : null);
   for (const difference of later.base.differencesFrom(earlier.base)) {
-    const change = { before: visible(difference.before), after: visible(difference.after) };
-    if (!isChange(change)) continue;
-    const { values } = (change.after ?? change.before)!;
-    if (listed.size === 0 || !listed.has(toHex(plainKeyDigestOf(schema, values)))) yield change;
+    const before = visible(difference.before);
+    const after = visible(difference.after);
+    if (before && after ? equalBytes(before.bytes, after.bytes) : before === after) continue;
+    const { bytes } = (after ?? before)!;
+    if (listed.size === 0 || !listed.has(toHex(keyDigest(schema, decodeRecord(schema, bytes)))))
+      yield { before, after };
   }
 }
 
-function isChange({ before, after }: RowChange): boolean {
+/** Yields the {@link storedChanges} with their values. */
+export function* resultChanges(earlier: Result | null, later: Result): Generator<RowChange<OutcomeRow>> {
+  for (const { before, after } of storedChanges(earlier, later))
+    yield { before: before && decodeRow(later, before), after: after && decodeRow(later, after) };
+}
+
+function isChange({ before, after }: RowChange<OutcomeRow>): boolean {
   return before && after ? before.values.some((value, f) => value !== after.values[f]) : before !== after;
 }
 
-function decodeRow({ format }: Base, { keyDigest, oprfElement, bytes }: BaseRow): OutcomeRow {
-  const values = decodeRecord(format.schema, bytes);
+function decodeRow({ base }: Result, row: StoredRow): OutcomeRow {
+  if (!('bytes' in row)) return row;
+  const { keyDigest, oprfElement } = row;
+  const values = decodeRecord(base.format.schema, row.bytes);
   return oprfElement ? { keyDigest, values, oprfElement } : { keyDigest, values };
 }
 

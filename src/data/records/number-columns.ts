@@ -1,6 +1,6 @@
 import { Reader } from '../../crypto/encoding/encoding.js';
 import type { Field } from '../schema/field.js';
-import { integerCodec, smallInteger } from '../schema/integer.js';
+import { integerCodec, smallNumber } from '../schema/integer.js';
 import type { Dataset } from './dataset.js';
 import { MAX_RECORD_BYTES } from './record.js';
 
@@ -40,14 +40,17 @@ export function numberReader(
       const end = valueEnd(field, record, at);
       const which = wanted[position]!;
       if (which >= 0)
-        visit(which, smallInteger(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end))));
+        visit(
+          which,
+          BigInt(smallNumber(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end)))),
+        );
       at = end;
     }
   };
 }
 
 /** Returns the end offset of the encoded value that starts at `at`. See `encodeRecord` for the format. */
-function valueEnd({ type }: Field, record: Uint8Array, at: number): number {
+export function valueEnd({ type }: Field, record: Uint8Array, at: number): number {
   if (type === 'boolean' || type === 'enum') return at + 1;
   if (type !== 'string') return at + 1 + record[at]!;
   let length = 0;

@@ -51,12 +51,12 @@ export const integerCodec: Codec<bigint> = {
 };
 
 /** Decodes the canonical integer at offset `at` if it has at most six bytes, and returns null otherwise. */
-export function smallInteger(bytes: Uint8Array, at: number): bigint | null {
+export function smallNumber(bytes: Uint8Array, at: number): number | null {
   const length = bytes[at]!;
   if (length > 6) return null;
   let value = 0;
   for (let i = 1; i <= length; i++) value = value * 256 + bytes[at + i]!;
-  return BigInt(length === 0 ? 0 : signed(value, length));
+  return length === 0 ? 0 : signed(value, length);
 }
 
 /** Writes the canonical bytes of a safe integer at offset `at`, and returns the end offset. */

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Result, resultChanges, resultRows } from '../../data/outcome/result.js';
+import { type Result, resultChanges, resultRows, storedRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
 import { isRowObject, readField, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -42,18 +42,6 @@ function* wholeRows(schema: Schema, result: Result) {
 function* changedRows(schema: Schema, stored: StoredResults, { previous, result }: ListFile) {
   for (const { before, after } of resultChanges(previous && stored.get(previous), stored.get(result)))
     yield { before: before && toRow(schema, before.values), after: after && toRow(schema, after.values) };
-}
-
-/** Joins lines, so that each need not be written by itself. An empty line is a pause, and ends a piece. */
-function* inLargerPieces(lines: Iterable<string>): Generator<string> {
-  let piece = '';
-  for (const line of lines) {
-    piece += line;
-    if (line !== '' && piece.length < 2 ** 16) continue;
-    yield piece;
-    piece = '';
-  }
-  yield piece;
 }
 
 /**
@@ -120,7 +108,7 @@ export class ResultStore {
     const { manifest } = this.#readComplete(epoch);
     this.#withResult(epoch, manifest, () => {});
     return this.#stream(epoch, manifest, (stored, { result }) =>
-      inLargerPieces(reconciledCsv(manifest.schema, resultRows(stored.get(result)))),
+      reconciledCsv(manifest.schema, storedRows(stored.get(result))),
     );
   }
 

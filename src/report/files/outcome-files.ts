@@ -1,4 +1,4 @@
-import { type Result, resultChanges } from '../../data/outcome/result.js';
+import { type Result, storedChanges } from '../../data/outcome/result.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { sealedOutcome } from '../../protocol/seal/sealed-outcome.js';
@@ -49,7 +49,7 @@ export interface ResultStyle {
  * `report.html`. They show only what this bank may know of other banks' records. Writing them takes time in proportion
  * to the changes and the breaks; `wholeTableFiles` has the table itself.
  *
- * @returns the texts; tables are iterables of lines that can be read once
+ * @returns the texts; tables are iterables of pieces of text that can be read once
  * @throws `OutcomeError`
  */
 export function outcomeFiles(
@@ -64,7 +64,7 @@ export function outcomeFiles(
   const tableStyle = { isNeutral: neutralise === 'all' };
   const breaksStyle = { isNeutral: neutralise !== 'none', reportOf: bank };
   const files = new Map<string, FileContent>();
-  files.set(CHANGES_FILE, changesCsv(schema, resultChanges(previous, outcome), tableStyle));
+  files.set(CHANGES_FILE, changesCsv(schema, storedChanges(previous, outcome), tableStyle));
   files.set('breaks.csv', breaksCsv(details.breaks, breaksStyle));
   if (unmaskedBreaks && details.unmaskedBreaks)
     files.set('breaks-unmasked.csv', breaksCsv(details.unmaskedBreaks, breaksStyle));

@@ -25,9 +25,8 @@ import { rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { hashEncodedLeaves, MAX_LEAF_BYTES, rowOf } from '../../data/base/leaf.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { type Result, type ResultList, resultListCodec, resultRows } from '../../data/outcome/result.js';
+import { type Result, type ResultList, resultListCodec, storedRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
-import { decodeRecord } from '../../data/records/record.js';
 import { hex } from '../../protocol/config/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
@@ -65,7 +64,7 @@ export function wholeTableFiles(
   style: CellStyle = { isNeutral: false },
 ): Map<string, FileContent> {
   return new Map<string, FileContent>([
-    [TABLE_FILE, reconciledCsv(result.base.format.schema, resultRows(result), style)],
+    [TABLE_FILE, reconciledCsv(result.base.format.schema, storedRows(result), style)],
     [TREE_FILE, treeBytes(result, style)],
   ]);
 }
@@ -169,25 +168,33 @@ export function verifySealedTable(
   );
 }
 
-/** Yields the rows that `resultRows` would, without a store. */
+/** Yields the rows that `storedRows` would, without a store. */
 function* sealedRows(format: WireRecordFormat, tree: TreeReader) {
   for (const { from, leaves } of tree.leaves())
     for (const [i, leaf] of leaves.entries()) {
       const row = rowOf(format, from + i, leaf);
-      if (row && !row.isSuspended) yield { values: decodeRecord(format.schema, row.bytes) };
+      if (row && !row.isSuspended) yield row;
     }
   yield* tree.header.list.rows;
 }
 
-/** Checks that a file consists of a header and rows, given as lines, and returns the number of rows. */
-function expectLines(table: InputFile, lines: Iterable<string>): number {
+const QUOTE = 0x22;
+const LINE_FEED = 0x0a;
+
+/** Checks that a file consists of a header and rows, given in pieces of whole lines, and returns the number of rows. */
+function expectLines(table: InputFile, pieces: Iterable<string>): number {
   let row = 0;
-  for (const line of lines) {
-    if (line === '') continue;
-    const expected = Buffer.from(line);
-    if (!expected.equals(table.read(expected.length)))
-      notSealed(table.path, `${row === 0 ? 'the header' : `row ${row}`} is not that of the sealed result`);
-    row++;
+  for (const piece of pieces) {
+    const expected = Buffer.from(piece);
+    const found = table.read(expected.length);
+    let isQuoted = false;
+    for (let at = 0; at < expected.length; at++) {
+      const byte = expected[at];
+      if (byte !== found[at])
+        notSealed(table.path, `${row === 0 ? 'the header' : `row ${row}`} is not that of the sealed result`);
+      if (byte === QUOTE) isQuoted = !isQuoted;
+      else if (byte === LINE_FEED && !isQuoted) row++;
+    }
   }
   if (table.remaining > 0) notSealed(table.path, 'it continues after the last row of the sealed result');
   return row - 1;

@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { encodeRecord } from '../../../src/data/records/record.js';
 import { compareValues } from '../../../src/data/resolve/claims.js';
+import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { formatValue } from '../../../src/data/schema/value.js';
+import { csvLine, neutralise } from '../../../src/report/files/formats.js';
 import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
 
 const schema = defineSchema({
@@ -36,14 +40,67 @@ describe('reconciled.csv', () => {
     expect(text(reconciledCsv(schema, rows, { isNeutral: true }))).toContain("\n'=1+1,1,-0.05\n");
   });
 
+  it('has the cells of `formatValue`, whether a row is given as bytes or as values', () => {
+    const fields = {
+      id: { type: 'integer' },
+      cents: { type: 'decimal', scale: 2, optional: true },
+      whole: { type: 'decimal', scale: 0 },
+      tiny: { type: 'decimal', scale: 18 },
+      day: { type: 'date', optional: true },
+      time: { type: 'timestamp' },
+      flag: { type: 'boolean', optional: true },
+      kind: { type: 'enum', values: ['plain', 'a, b', '=1'] },
+      name: { type: 'string', optional: true },
+    } as const;
+    const all = defineSchema({ name: 'all', version: 1, absence: 'vote', key: ['id'], fields });
+    const integer = fc.oneof(
+      ...[4n, 20n, 47n, 48n, 200n].map((bits) => fc.bigInt(-(2n ** bits), 2n ** bits)),
+    );
+    const time = fc.bigInt(MIN_DAY * DAY_MS, (MAX_DAY + 1n) * DAY_MS - 1n);
+    const name = fc.string({
+      unit: fc.constantFrom(...'aZ7_ ,"=-+@\'\n\t\x7f\0é\u00a0😀'),
+      minLength: 1,
+      maxLength: 4,
+    });
+    const row = fc.tuple(
+      integer,
+      fc.option(integer),
+      integer,
+      integer,
+      fc.option(fc.bigInt(MIN_DAY, MAX_DAY)),
+      fc.oneof(
+        time,
+        time.map((each) => each - (each % 1000n)),
+      ),
+      fc.option(fc.boolean()),
+      fc.constantFrom(...fields.kind.values),
+      fc.option(
+        fc.oneof(
+          name,
+          name.map((each) => each.padStart(130, 'x')),
+        ),
+      ),
+    );
+    const property = fc.property(row, fc.boolean(), (values, isNeutral) => {
+      const cells = all.fields.map((field, f) => {
+        const cell = formatValue(field, values[f]!);
+        return isNeutral && typeof values[f] === 'string' ? neutralise(cell) : cell;
+      });
+      for (const given of [{ values }, { bytes: encodeRecord(all, values) }])
+        expect([...reconciledCsv(all, [given], { isNeutral })][1]).toBe(csvLine(cells));
+    });
+    fc.assert(property, { numRuns: 1000 });
+  });
+
   it('orders composite keys as their values compare', () => {
     const composite = defineSchema({
       name: 'composite',
       version: 1,
       absence: 'vote',
-      key: ['text', 'number', 'flag'],
+      key: ['text', 'number', 'flag', 'kind'],
       fields: {
         place: { type: 'integer' },
+        kind: { type: 'enum', values: ['b', 'c', 'a'] },
         flag: { type: 'boolean' },
         number: { type: 'integer' },
         text: { type: 'string' },
@@ -55,17 +112,18 @@ describe('reconciled.csv', () => {
         minLength: 1,
         maxLength: 2,
       }),
-      fc.oneof(fc.bigInt(-101n, 101n), fc.bigInt(-(2n ** 511n), 2n ** 511n - 1n)),
+      fc.oneof(fc.constant(0n), fc.bigInt(-300n, 300n), fc.bigInt(-(2n ** 511n), 2n ** 511n - 1n)),
       fc.boolean(),
+      fc.constantFrom('a', 'b', 'c'),
     );
     fc.assert(
       fc.property(fc.uniqueArray(key, { selector: String, size: 'medium' }), (keys) => {
         keys.sort(
-          (a, b) => compareValues(a[0], b[0]) || compareValues(a[1], b[1]) || compareValues(a[2], b[2]),
+          (a, b) => a.map((value, i) => compareValues(value, b[i]!)).find((order) => order !== 0) ?? 0,
         );
         // The first column descends, so the order cannot come from the lines themselves.
         const rows = keys.map((each, i) => ({ values: [BigInt(999 - i), ...each.toReversed()] }));
-        const lines = [...reconciledCsv(composite, rows.toReversed())].slice(1);
+        const lines = text(reconciledCsv(composite, rows.toReversed())).split('\n').slice(1, -1);
         expect(lines.map((line) => Number.parseInt(line, 10))).toEqual(keys.map((_, i) => 999 - i));
       }),
     );

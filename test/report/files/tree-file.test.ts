@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { countRows, resultChanges, resultRows, sortedRows } from '../../../src/data/outcome/result.js';
+import { countRows, sortedRows, storedChanges, storedRows } from '../../../src/data/outcome/result.js';
 import { resultRoot } from '../../../src/data/outcome/result-tree.js';
 import { openBaseStore, TEMPORARY } from '../../../src/node/storage/base-store.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
@@ -78,19 +78,21 @@ describe('the files of a whole table', () => {
   });
 });
 
+const rowLines = (pieces: Iterable<string>): string[] => [...pieces].join('').split('\n').slice(1, -1);
+
 it('changes.csv turns the table of each epoch into that of the next', () => {
   fc.assert(
     fc.property(anyHistory, (history) => {
       const lines = new Map<string, string>();
       let previous: Outcome | null = null;
       for (const outcome of outcomesOf(history)) {
-        for (const text of [...changesCsv(schema, resultChanges(previous, outcome))].slice(1)) {
+        for (const text of rowLines(changesCsv(schema, storedChanges(previous, outcome)))) {
           const [change, id] = text.split(',') as [string, string];
           expect(lines.has(id)).toBe(change !== 'added');
           if (change === 'removed') lines.delete(id);
           else lines.set(id, text.slice(change.length + 1));
         }
-        expect([...lines.values()].sort()).toEqual([...reconciledCsv(schema, resultRows(outcome))].slice(1));
+        expect([...lines.values()].sort()).toEqual(rowLines(reconciledCsv(schema, storedRows(outcome))));
         previous = outcome;
       }
     }),

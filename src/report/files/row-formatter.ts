@@ -1,0 +1,245 @@
+// Turns the canonical bytes of a row (see `encodeRecord`) into its line of CSV and its sort key. A table has millions
+// of rows, so the usual values go from bytes to bytes, without a string or a bigint for each.
+import { utf8 } from '../../crypto/encoding/bytes.js';
+import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
+import { GrowableBuffer } from '../../data/paged/paged-records.js';
+import { valueEnd } from '../../data/records/number-columns.js';
+import { cellCodec, partialRecordCodec } from '../../data/records/record.js';
+import { civilFromDays } from '../../data/schema/date.js';
+import { smallNumber } from '../../data/schema/integer.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { formatValue, type Value } from '../../data/schema/value.js';
+import { csvCell, neutralise } from './formats.js';
+import type { CellStyle } from './result-texts.js';
+
+/** A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an undecided one. */
+export type TableRow = { readonly bytes: Uint8Array } | { readonly values: readonly (Value | undefined)[] };
+
+const code = (character: string): number => character.charCodeAt(0);
+const COMMA = code(',');
+const HYPHEN = code('-');
+const POINT = code('.');
+const COLON = code(':');
+const SPACE = code(' ');
+const ZERO = code('0');
+const DAY_MS = 86_400_000;
+const BOOLEANS = [utf8('false'), utf8('true')];
+
+/** For each byte, whether it is printable ASCII that needs no quotes inside a cell. */
+const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(/[ !#-+\--~]/.test(String.fromCharCode(byte))),
+);
+/** For each byte, whether a cell that begins with it needs neither quotes nor a guard against formulas. */
+const IS_PLAIN_START = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(/\w/.test(String.fromCharCode(byte))),
+);
+
+/** Formats the rows of one schema. Each result is a view that the next call of the same method overwrites. */
+export class RowFormatter {
+  readonly #key = new GrowableBuffer();
+  readonly #line = new GrowableBuffer();
+  readonly #codecs: readonly Codec<Value>[];
+  /** The cell of each value of each enum field. */
+  readonly #enumCells: (readonly Uint8Array[])[];
+  /** The position of each value of each enum field among the sorted values. */
+  readonly #enumRanks: (readonly number[])[];
+  /** The bytes of the current row. */
+  #bytes: Uint8Array = new Uint8Array(0);
+  /** The offsets of each value in those bytes. Both are equal if it is absent or undecided. */
+  readonly #starts: Int32Array;
+  readonly #ends: Int32Array;
+
+  constructor(
+    private readonly schema: Schema,
+    private readonly style: CellStyle,
+  ) {
+    this.#codecs = schema.fields.map(cellCodec);
+    const enums = schema.fields.map((field) => (field.type === 'enum' ? field.values : []));
+    this.#enumCells = enums.map((values) => values.map((value) => utf8(this.#textCell(value))));
+    this.#enumRanks = enums.map((values) => {
+      const sorted = values.toSorted();
+      return values.map((value) => sorted.indexOf(value));
+    });
+    this.#starts = new Int32Array(schema.fields.length);
+    this.#ends = new Int32Array(schema.fields.length);
+  }
+
+  /** Makes this row the current one. */
+  select(row: TableRow): this {
+    const { fields } = this.schema;
+    const isWhole = 'bytes' in row;
+    const bytes = isWhole ? row.bytes : encode(partialRecordCodec(this.schema), row.values);
+    this.#bytes = bytes;
+    for (let f = 0, at = 0; f < fields.length; f++) {
+      const field = fields[f]!;
+      const isDecided = isWhole || bytes[at++] === 1;
+      const isPresent = isDecided && (!field.optional || bytes[at++] === 1);
+      this.#starts[f] = at;
+      if (isPresent) at = valueEnd(field, bytes, at);
+      this.#ends[f] = at;
+    }
+    return this;
+  }
+
+  /** Returns bytes that sort as the key fields of the current row do under `compareValues`. */
+  sortKey(): Uint8Array {
+    const bytes = this.#bytes;
+    const key = this.#key;
+    for (const f of this.schema.keyIndexes) {
+      const { type } = this.schema.fields[f]!;
+      const start = this.#starts[f]!;
+      const end = this.#ends[f]!;
+      put(key, start === end ? 0 : 1);
+      if (start === end) continue;
+      if (type === 'string') putSortableText(key, bytes, afterLength(bytes, start), end);
+      else if (type === 'boolean') put(key, bytes[start]!);
+      else if (type === 'enum') put(key, this.#enumRanks[f]![bytes[start]!]!);
+      else putSortableInteger(key, bytes, start + 1, end);
+    }
+    return key.drain();
+  }
+
+  /** Returns `prefix` and the line of the current row, in UTF-8. The cells are those of `formatValue` and `csvCell`. */
+  line(prefix: Uint8Array): Uint8Array {
+    const { fields } = this.schema;
+    const line = this.#line;
+    putBytes(line, prefix);
+    for (let f = 0; f < fields.length; f++) {
+      if (f > 0) put(line, COMMA);
+      if (this.#starts[f] !== this.#ends[f] && !this.#putUsualCell(f)) this.#putAnyCell(f);
+    }
+    put(line, code('\n'));
+    return line.drain();
+  }
+
+  /** Appends a cell and returns true, unless it is an integer of more than six bytes or a text that is not plain. */
+  #putUsualCell(f: number): boolean {
+    const field = this.schema.fields[f]!;
+    const bytes = this.#bytes;
+    const start = this.#starts[f]!;
+    const line = this.#line;
+    if (field.type === 'string') return putPlainText(line, bytes, afterLength(bytes, start), this.#ends[f]!);
+    if (field.type === 'boolean' || field.type === 'enum') {
+      putBytes(line, (field.type === 'enum' ? this.#enumCells[f]! : BOOLEANS)[bytes[start]!]!);
+      return true;
+    }
+    const number = smallNumber(bytes, start);
+    if (number === null) return false;
+    if (field.type === 'date') putDay(line, number);
+    else if (field.type === 'timestamp') putTimestamp(line, number);
+    else putDecimal(line, number, field.type === 'decimal' ? field.scale : 0);
+    return true;
+  }
+
+  #putAnyCell(f: number): void {
+    const field = this.schema.fields[f]!;
+    const presence = field.optional ? 1 : 0;
+    const value = decode(this.#codecs[f]!, this.#bytes.subarray(this.#starts[f]! - presence, this.#ends[f]));
+    // Numbers and times never need quotes or escapes.
+    putBytes(this.#line, utf8(typeof value === 'string' ? this.#textCell(value) : formatValue(field, value)));
+  }
+
+  #textCell(text: string): string {
+    return csvCell(this.style.isNeutral ? neutralise(text) : text);
+  }
+}
+
+function put(buffer: GrowableBuffer, byte: number): void {
+  const at = buffer.allocate(1);
+  buffer.bytes[at] = byte;
+}
+
+function putBytes(buffer: GrowableBuffer, bytes: Uint8Array): void {
+  const at = buffer.allocate(bytes.length);
+  const target = buffer.bytes;
+  for (let i = 0; i < bytes.length; i++) target[at + i] = bytes[i]!;
+}
+
+/** Returns the offset after the length (LEB128) with which an encoded text begins. */
+function afterLength(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while (bytes[at]! >= 128) at++;
+  return at + 1;
+}
+
+/**
+ * Appends a text so that bytes sort as UTF-16 code units do. That is the order of UTF-8, except that U+E000 to U+FFFF,
+ * which begin with 0xEE and 0xEF, come last. Each byte is raised by one, so that zero can end the text.
+ */
+function putSortableText(key: GrowableBuffer, bytes: Uint8Array, from: number, to: number): void {
+  for (let at = from; at < to; at++) {
+    const byte = bytes[at]!;
+    put(key, byte === 0xee || byte === 0xef ? byte + 8 : byte + 1);
+  }
+  put(key, 0);
+}
+
+/** Appends a shortest two's complement after its signed length, so that bytes sort as the integers do. */
+function putSortableInteger(key: GrowableBuffer, bytes: Uint8Array, from: number, to: number): void {
+  const isNegative = from < to && bytes[from]! >= 128;
+  put(key, isNegative ? 128 - (to - from) : 128 + (to - from));
+  for (let at = from; at < to; at++) put(key, bytes[at]!);
+}
+
+/** Appends a text and returns true if it is its own cell in either style. Otherwise it appends nothing. */
+function putPlainText(line: GrowableBuffer, bytes: Uint8Array, from: number, to: number): boolean {
+  let isPlain = IS_PLAIN_START[bytes[from]!]! & Number(bytes[to - 1] !== SPACE);
+  const start = line.allocate(to - from);
+  const target = line.bytes;
+  for (let at = from; at < to; at++) {
+    const byte = bytes[at]!;
+    isPlain &= IS_PLAIN[byte]!;
+    target[start + at - from] = byte;
+  }
+  if (isPlain === 0) line.used = start;
+  return isPlain === 1;
+}
+
+/** Writes the last `width` decimal digits of a natural number, and returns the number that the others make. */
+function writeDigits(bytes: Uint8Array, at: number, number: number, width: number): number {
+  let rest = number;
+  for (let i = width - 1; i >= 0; i--) {
+    const higher = Math.floor(rest / 10);
+    bytes[at + i] = ZERO + rest - 10 * higher;
+    rest = higher;
+  }
+  return rest;
+}
+
+function putDecimal(line: GrowableBuffer, number: number, scale: number): void {
+  if (number < 0) put(line, HYPHEN);
+  const magnitude = Math.abs(number);
+  let digits = 1;
+  for (let limit = 10; magnitude >= limit; limit *= 10) digits++;
+  const wholeDigits = Math.max(1, digits - scale);
+  const at = line.allocate(wholeDigits + (scale > 0 ? 1 + scale : 0));
+  const { bytes } = line;
+  if (scale > 0) bytes[at + wholeDigits] = POINT;
+  writeDigits(bytes, at, writeDigits(bytes, at + wholeDigits + 1, magnitude, scale), wholeDigits);
+}
+
+/** Appends a separator and a natural number of `width` digits. */
+function putPart(line: GrowableBuffer, separator: number, number: number, width: number): void {
+  const at = line.allocate(1 + width);
+  line.bytes[at] = separator;
+  writeDigits(line.bytes, at + 1, number, width);
+}
+
+function putDay(line: GrowableBuffer, days: number): void {
+  const { year, month, day } = civilFromDays(days);
+  const at = line.allocate(4);
+  writeDigits(line.bytes, at, year, 4);
+  putPart(line, HYPHEN, month, 2);
+  putPart(line, HYPHEN, day, 2);
+}
+
+function putTimestamp(line: GrowableBuffer, milliseconds: number): void {
+  const day = Math.floor(milliseconds / DAY_MS);
+  const ofDay = (milliseconds - DAY_MS * day) | 0;
+  putDay(line, day);
+  putPart(line, code('T'), Math.floor(ofDay / 3_600_000), 2);
+  putPart(line, COLON, Math.floor(ofDay / 60_000) % 60, 2);
+  putPart(line, COLON, Math.floor(ofDay / 1000) % 60, 2);
+  if (ofDay % 1000 !== 0) putPart(line, POINT, ofDay % 1000, 3);
+  put(line, code('Z'));
+}
