@@ -14,6 +14,8 @@ const BLOCK_BYTES = 2 ** 16;
 const TEXTS_PER_STEP = 4096;
 /** An entry is the lengths of its key and its text, in four bytes each, followed by both. */
 const HEADER = 8;
+/** An upper bound on the offsets of the entries of a run. */
+const OFFSETS = 2 ** 29;
 
 /** A text in UTF-8 with the key by which it is sorted. Both are copied before the next one is taken. */
 export interface KeyedText {
@@ -87,6 +89,35 @@ function compareKeys(left: Buffer, a: number, right: Buffer, b: number): number 
   return leftLength - rightLength;
 }
 
+/**
+ * Returns the offsets of entries in the order of their keys. Most of the work is a sort of numbers, which needs no
+ * callback: each is the first three bytes in which any keys differ, followed by the entry's offset.
+ */
+function sortEntries(bytes: Buffer, starts: readonly number[]): Float64Array {
+  const first = starts[0] ?? 0;
+  let shared = Number.POSITIVE_INFINITY;
+  for (const start of starts) {
+    const limit = Math.min(shared, lengthAt(bytes, start));
+    for (shared = 0; shared < limit && bytes[start + HEADER + shared] === bytes[first + HEADER + shared]; )
+      shared++;
+  }
+  const order = Float64Array.from(starts);
+  for (const [i, start] of starts.entries()) {
+    const length = lengthAt(bytes, start);
+    let prefix = 0;
+    for (let at = shared; at < shared + 3; at++)
+      prefix = 256 * prefix + (at < length ? bytes[start + HEADER + at]! : 0);
+    order[i] = prefix * OFFSETS + start;
+  }
+  order.sort();
+  for (let from = 0, to = 0; from < order.length; from = to) {
+    const lowest = order[from]! - (order[from]! % OFFSETS);
+    for (; to < order.length && order[to]! < lowest + OFFSETS; to++) order[to]! -= lowest;
+    if (to > from + 1) order.subarray(from, to).sort((a, b) => compareKeys(bytes, a, bytes, b));
+  }
+  return order;
+}
+
 /** The entries that wait to be sorted. */
 class Run {
   readonly #entries = new Appender();
@@ -110,7 +141,7 @@ class Run {
   /** Empties the run, and yields its sorted entries in blocks. A block is valid until the next one is taken. */
   *drain(): Generator<Buffer> {
     const bytes = this.#entries.drain();
-    const starts = this.#starts.sort((a, b) => compareKeys(bytes, a, bytes, b));
+    const starts = sortEntries(bytes, this.#starts);
     this.#starts = [];
     const block = new Appender();
     for (const start of starts) {
