@@ -5,7 +5,7 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, decode, encode, fixed, list, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
+import { decode, encode, fixed, list, Reader, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
@@ -16,13 +16,14 @@ import type { Schema } from '../../data/schema/schema.js';
 
 /** The number of bytes of records after which a segment ends. */
 const SEGMENT_BYTES = 1 << 20;
+/** In a segment, each record follows its length, which is big-endian in this many bytes. */
+const LENGTH_BYTES = 3;
 
 const headerCodec = struct({
   base: fixed(32, 'base'),
   records: u53,
   removed: list(u32, 2 ** 32 - 1, 'removed'),
 });
-const recordsCodec = list(bytes(MAX_WIRE_RECORD_BYTES, 'record'), SEGMENT_BYTES, 'records');
 
 /** Returns claims as they are, and a whole dataset as claims against the empty base. */
 export const asClaims = (records: Dataset | Claims, { empty }: BaseStore): Claims =>
@@ -32,23 +33,20 @@ export const asClaims = (records: Dataset | Claims, { empty }: BaseStore): Claim
 export function* encodeClaims({ base, records, removed }: Claims): Iterable<Uint8Array> {
   yield encode(headerCodec, { base: base.summary.root, records: records.size, removed: [...removed] });
   const { store } = records;
-  // The records of a segment are views of one buffer, because allocating each takes longer than encoding it.
-  const buffer = new Uint8Array(SEGMENT_BYTES + MAX_WIRE_RECORD_BYTES);
-  let segment: Uint8Array[] = [];
+  const buffer = new Uint8Array(SEGMENT_BYTES + LENGTH_BYTES + MAX_WIRE_RECORD_BYTES);
   let size = 0;
   for (const row of records.rows) {
+    const start = size + LENGTH_BYTES;
+    const end = store.write(row, buffer, start);
     const elements = store.oprfElements?.(row);
-    const end = store.write(row, buffer, size);
     if (elements) buffer.set(elements, end);
-    const record = buffer.subarray(size, end + (elements?.length ?? 0));
-    segment.push(record);
-    size += record.length + 1;
+    size = end + (elements?.length ?? 0);
+    for (let i = 0; i < LENGTH_BYTES; i++) buffer[start - 1 - i] = (size - start) >>> (8 * i);
     if (size < SEGMENT_BYTES) continue;
-    yield encode(recordsCodec, segment);
-    segment = [];
+    yield buffer.slice(0, size);
     size = 0;
   }
-  if (segment.length > 0) yield encode(recordsCodec, segment);
+  if (size > 0) yield buffer.slice(0, size);
 }
 
 /** Rebuilds claims from untrusted segments. */
@@ -76,7 +74,8 @@ export class ClaimsDecoder {
    */
   add(segment: Uint8Array): void {
     if (this.#header) {
-      for (const record of decode(recordsCodec, segment)) this.#addRecord(record, this.#header.base);
+      for (const reader = new Reader(segment); reader.left > 0; )
+        this.#addRecord(reader.bytes(reader.uint(LENGTH_BYTES, 'record'), 'record'), this.#header.base);
       return;
     }
     const header = decode(headerCodec, segment);
