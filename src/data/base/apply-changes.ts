@@ -1,9 +1,10 @@
 /** The rules by which an epoch's changes turn one base into the next. All banks must follow them to the byte. */
 
-import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 import { OPRF_ELEMENT_LENGTH, type WireRecordFormat } from '../oprf/wire-record.js';
+import { compareDigests } from '../records/key-order.js';
 import type { ChangeSet, DecidedRecord } from './base.js';
 import type { BaseWriter } from './base-writer.js';
 import type { BaseState } from './layout.js';
@@ -17,7 +18,6 @@ const run = new Uint8Array(RUN_BYTES + MAX_LEAF_BYTES);
 /** Leaves are cut from buffers of this length, because allocating each one takes as long as hashing it. */
 const SLAB_BYTES = 2 ** 13;
 
-const BEFORE_ALL_KEYS = new Uint8Array(HASH_LENGTH);
 const AFTER_ALL_KEYS = new Uint8Array(HASH_LENGTH).fill(0xff);
 
 /** Throws for a change set that no epoch can produce, which is a bug in the caller and not a peer's fault. */
@@ -123,25 +123,27 @@ function writeRecords(format: WireRecordFormat, writer: BaseWriter, records: Ite
     return slab.subarray(used - length, used);
   };
   const elementLength = format.oprf ? OPRF_ELEMENT_LENGTH : 0;
-  let previous = { number: 0, key: BEFORE_ALL_KEYS as Uint8Array, next: digestAt(writer.leaf(0), AT.next) };
+  // The sentinel's key digest is zeros, which is below all keys.
+  let previous = { number: 0, leaf: writer.leaf(0) };
   for (const { keyDigest, bytes, oprfElement } of records) {
-    expectThat(compareBytes(previous.key, keyDigest) < 0, 'the key digests must ascend');
+    expectThat(compareDigests(previous.leaf, AT.key, keyDigest, 0) < 0, 'the key digests must ascend');
     expectThat(
       (oprfElement?.length ?? 0) === elementLength,
       'keys have OPRF elements exactly under the private profile',
     );
     // The index lacks the keys that this loop added, but they matter only in the gap after the previous record.
-    const floor = compareBytes(keyDigest, previous.next) < 0 ? previous.number : writer.floor(keyDigest);
+    const isInSameGap = compareDigests(keyDigest, 0, previous.leaf, AT.next) < 0;
+    const floor = isInSameGap ? previous.number : writer.floor(keyDigest);
     const floorLeaf = writer.leaf(floor);
     const leaf = allocate(AT.body + bytes.length + elementLength);
     copyAt(floorLeaf, AT.next, leaf, AT.next);
     leaf.set(keyDigest, AT.key);
     leaf.set(bytes, AT.body);
     if (oprfElement) leaf.set(oprfElement, AT.body + bytes.length);
-    const isNew = !equalBytes(digestAt(floorLeaf, AT.key), keyDigest);
+    const isNew = compareDigests(floorLeaf, AT.key, keyDigest, 0) !== 0;
     const number = isNew ? writer.leaves : floor;
     if (isNew) writer.link(floor, keyDigest);
     writer.set(number, leaf);
-    previous = { number, key: digestAt(leaf, AT.key), next: digestAt(leaf, AT.next) };
+    previous = { number, leaf };
   }
 }

@@ -17,7 +17,7 @@ import {
   tierHeight,
   tierPage,
 } from './layout.js';
-import { AT, bodyOf, copyAt, digestAt, hashLeaves, isRow, plainDigestOf } from './leaf.js';
+import { AT, bodyOf, copyAt, digestAt, hashLeaves, isRow, plainDigestOf, readUint32 } from './leaf.js';
 import { LEAF_STATE } from './opening.js';
 import type { Version, Versions } from './versions.js';
 
@@ -173,8 +173,8 @@ export class BaseWriter {
   }
 
   #index(change: 'added' | 'removed', number: number, leaf: Uint8Array): void {
-    this.#keyIndex[change].push(digestAt(leaf, AT.key), number);
-    this.#plainIndex?.[change].push(plainDigestOf(this.format, leaf), number);
+    this.#keyIndex[change].push(readUint32(leaf, AT.key), number);
+    this.#plainIndex?.[change].push(readUint32(plainDigestOf(this.format, leaf), 0), number);
   }
 
   #block(number: number): OpenBlock {

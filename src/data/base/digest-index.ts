@@ -45,13 +45,14 @@ export class IndexEntries {
   #entries = new BigUint64Array(8);
   #length = 0;
 
-  push(digest: Uint8Array, number: number): void {
+  /** Adds an entry, given the first 32 bits of the digest. */
+  push(prefix: number, number: number): void {
     if (this.#length === this.#entries.length) {
       const larger = new BigUint64Array(2 * this.#length);
       larger.set(this.#entries);
       this.#entries = larger;
     }
-    this.#entries[this.#length++] = (BigInt(readUint32(digest, 0)) << 32n) | BigInt(number);
+    this.#entries[this.#length++] = (BigInt(prefix) << 32n) | BigInt(number);
   }
 
   /** Empties the list, and yields its entries by bucket. */
@@ -128,7 +129,8 @@ export class DigestIndexWriter extends DigestIndex {
 
   /** Grows the index to at least this many buckets, then removes and adds the collected entries. */
   flush(buckets: number): void {
-    if (this.buckets === 0) {
+    // An empty index is made in its final size, which saves all splits.
+    if (this.buckets === 0 || (this.buckets === 1 && this.read(this.firstPage + 1).length === 0)) {
       for (let node = buckets; node < 2 * buckets; node++)
         this.#write(this.firstPage + node, new Uint8Array(0));
       this.buckets = buckets;
