@@ -24,12 +24,12 @@ export class SourceFile {
     }
   }
 
-  /** Reads the bytes from offset `from` up to `to` into a new buffer. */
-  read(from: number, to: number): Buffer<ArrayBuffer> {
+  /** Reads the bytes from offset `from` up to `to` into a new buffer, or into the start of `reused`. */
+  read(from: number, to: number, reused?: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> {
     if (!(from >= 0 && from <= to && to <= this.size))
       sourceError('SOURCE_UNREADABLE', this.name, 'it is cut short or damaged');
     try {
-      const bytes = Buffer.allocUnsafeSlow(to - from);
+      const bytes = reused?.subarray(0, to - from) ?? Buffer.allocUnsafeSlow(to - from);
       let filled = 0;
       for (let count = 1; count > 0 && filled < bytes.length; filled += count)
         count = readSync(this.#descriptor, bytes, filled, bytes.length - filled, from + filled);

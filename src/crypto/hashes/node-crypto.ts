@@ -5,6 +5,13 @@ export type NodeKey = object;
 export interface NodeCrypto {
   hash(algorithm: 'sha256', message: Uint8Array, output: 'latin1'): string;
   createHmac(algorithm: 'sha256', key: Uint8Array): { update(message: Uint8Array): { digest(): Uint8Array } };
+  getCiphers?(): string[];
+  getFips?(): number;
+  createCipheriv(
+    algorithm: 'chacha20',
+    key: Uint8Array,
+    vector: Uint8Array,
+  ): { update(bytes: Uint8Array): Uint8Array; final(): Uint8Array };
   pbkdf2Sync(password: string, salt: string, rounds: number, length: number, hash: 'sha512'): Uint8Array;
   hkdfSync(hash: 'sha256', key: Uint8Array, salt: Uint8Array, info: '', length: number): ArrayBuffer;
   createPublicKey(key: { readonly key: Uint8Array; readonly format: 'der'; readonly type: 'spki' }): NodeKey;

@@ -1,10 +1,11 @@
 // The client of the threshold OPRF: it blinds a batch, and combines the shareholders' evaluations by Lagrange
 // interpolation.
-import { chacha20 } from '@noble/ciphers/chacha.js';
+
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import { keyedHash } from '../hashes/hash.js';
+import { fillKeyStream } from '../hashes/key-stream.js';
 import { type Evaluation, verifyEvaluation } from './dleq.js';
 import { lagrange, MAX_HOLDERS, publicShare } from './interpolation.js';
 import {
@@ -59,11 +60,8 @@ const WIDE = 64;
 function secretsOf(batch: OprfBatch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
   const key = keyedHash('tag-blinds', expectBytes(batch.seed, 32, 'seed'), batch.inputs);
-  const stream = chacha20(
-    key,
-    new Uint8Array(12),
-    new Uint8Array(WIDE + (WIDE + WEIGHT_LENGTH) * inputs.length),
-  );
+  const stream = new Uint8Array(WIDE + (WIDE + WEIGHT_LENGTH) * inputs.length);
+  fillKeyStream(key, 0, stream);
   let at = 0;
   const take = (length: number): Uint8Array => {
     at += length;

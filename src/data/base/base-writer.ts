@@ -1,5 +1,5 @@
-import { chacha20 } from '@noble/ciphers/chacha.js';
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { fillKeyStream } from '../../crypto/hashes/key-stream.js';
 import { HASH_LENGTH, layerAbove, rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { WireRecordFormat } from '../oprf/wire-record.js';
 import { FIGURES, statisticsFields, statisticsUpdater } from '../records/statistics.js';
@@ -25,7 +25,6 @@ import type { Version, Versions } from './versions.js';
 const OPEN_BLOCKS = 64;
 /** The length of a leaf's two salts, which is that of a ChaCha20 block. */
 const SALTS = 64;
-const NONCE = new Uint8Array(12);
 
 interface OpenBlock extends Block {
   /** The bit of each leaf that has to be salted and hashed. */
@@ -254,8 +253,7 @@ function saltLeaves(key: Uint8Array, numbers: readonly number[], leaves: readonl
   const stream = new Uint8Array(SALTS * leaves.length);
   for (let from = 0, to = 1; from < leaves.length; from = to++) {
     while (to < leaves.length && numbers[to] === numbers[to - 1]! + 1) to++;
-    const run = stream.subarray(SALTS * from, SALTS * to);
-    chacha20(key, NONCE, run, run, numbers[from]!);
+    fillKeyStream(key, numbers[from]!, stream.subarray(SALTS * from, SALTS * to));
   }
   for (const [i, leaf] of leaves.entries()) {
     copyAt(stream, SALTS * i, leaf, AT.rowSalt);

@@ -141,8 +141,9 @@ export class ExportCopy {
 
   /** Reads the file into chunks, and returns whether that was possible. */
   async #fill(file: ExportBytes, isUnicode: boolean): Promise<boolean> {
+    const buffer = Buffer.allocUnsafeSlow(Math.min(BLOCK_BYTES, file.size));
     for (let offset = 0; offset < file.size; await nextTurn()) {
-      const bytes = file.read(offset, Math.min(offset + BLOCK_BYTES, file.size));
+      const bytes = file.read(offset, Math.min(offset + BLOCK_BYTES, file.size), buffer);
       const isLast = offset + bytes.length === file.size;
       const start = offset === 0 ? preambleLength(bytes, this.dialect.skipLines) : 0;
       const ends = start < 0 ? [] : this.#chunkEnds(bytes, start, isLast);

@@ -1,4 +1,3 @@
-import { chacha20 } from '@noble/ciphers/chacha.js';
 import {
   concatBytes,
   type Erasable,
@@ -10,6 +9,7 @@ import {
 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
+import { fillKeyStream } from '../../crypto/hashes/key-stream.js';
 import { leafHashes } from '../../crypto/merkle/layers.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
@@ -230,7 +230,7 @@ export class OwnData implements Erasable {
     const key = this.#derive('leaf-salt');
     const skipped = DIGEST * (from % 2);
     const stream = new Uint8Array(skipped + DIGEST * count);
-    chacha20(key, new Uint8Array(12), stream, stream, from >>> 1);
+    fillKeyStream(key, from >>> 1, stream);
     eraseBytes(key, stream.subarray(0, skipped));
     return stream.subarray(skipped);
   }
