@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { type Command, Option } from 'commander';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -79,6 +80,8 @@ async function checkNode(flags: NodeFlags): Promise<void> {
 
 /** Runs the bank that `openBank` opens, until a signal stops it or it fails permanently. */
 async function runNode(flags: NodeFlags): Promise<void> {
+  // V8 counts pages of records against the limit of a small heap, so by default each pass starts several full collections.
+  setFlagsFromString('--heap-growing-percent=150');
   // Results contain the bank's records, so other users must not be able to read them.
   process.umask(process.umask(0o027) | 0o027);
   const { config, log, once, until, json } = flags;
