@@ -9,6 +9,9 @@ export const DAY_MS = 86_400_000n;
 
 const DAYS_IN_MONTH = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
+/** Divides natural numbers below 2^31. Unlike `Math.floor`, this compiles to integer arithmetic. */
+export const quotient = (dividend: number, divisor: number): number => (dividend / divisor) | 0;
+
 const isLeap = (year: number): boolean => (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0;
 
 /**
@@ -43,12 +46,12 @@ export function dayNumber(year: number, month: number, day: number): number | nu
 export function civilFromDays(days: bigint | number): { year: number; month: number; day: number } {
   const shifted = Number(days) + 719_468;
   const era = Math.floor(shifted / 146_097);
-  const dayOfEra = shifted - era * 146_097;
-  const leaps = Math.floor(dayOfEra / 1460) - Math.floor(dayOfEra / 36_524) + Math.floor(dayOfEra / 146_096);
-  const yearOfEra = Math.floor((dayOfEra - leaps) / 365);
-  const dayOfYear = dayOfEra - (365 * yearOfEra + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100));
-  const fromMarch = Math.floor((5 * dayOfYear + 2) / 153);
-  const day = dayOfYear - Math.floor((153 * fromMarch + 2) / 5) + 1;
+  const dayOfEra = (shifted - era * 146_097) | 0;
+  const leaps = quotient(dayOfEra, 1460) - quotient(dayOfEra, 36_524) + quotient(dayOfEra, 146_096);
+  const yearOfEra = quotient(dayOfEra - leaps, 365);
+  const dayOfYear = dayOfEra - (365 * yearOfEra + quotient(yearOfEra, 4) - quotient(yearOfEra, 100));
+  const fromMarch = quotient(5 * dayOfYear + 2, 153);
+  const day = dayOfYear - quotient(153 * fromMarch + 2, 5) + 1;
   const month = fromMarch < 10 ? fromMarch + 3 : fromMarch - 9;
   return { year: era * 400 + yearOfEra + (month <= 2 ? 1 : 0), month, day };
 }

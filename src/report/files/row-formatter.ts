@@ -5,7 +5,7 @@ import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import { GrowableBuffer } from '../../data/paged/paged-records.js';
 import { valueEnd } from '../../data/records/number-columns.js';
 import { cellCodec, partialRecordCodec } from '../../data/records/record.js';
-import { civilFromDays } from '../../data/schema/date.js';
+import { civilFromDays, quotient } from '../../data/schema/date.js';
 import { smallNumber } from '../../data/schema/integer.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
@@ -195,27 +195,31 @@ function putPlainText(line: GrowableBuffer, bytes: Uint8Array, from: number, to:
   return isPlain === 1;
 }
 
-/** Writes the last `width` decimal digits of a natural number, and returns the number that the others make. */
-function writeDigits(bytes: Uint8Array, at: number, number: number, width: number): number {
-  let rest = number;
-  for (let i = width - 1; i >= 0; i--) {
-    const higher = Math.floor(rest / 10);
+/** Writes a natural number below 2^31 as `width` decimal digits. */
+function writeDigits(bytes: Uint8Array, at: number, number: number, width: number): void {
+  for (let i = width - 1, rest = number | 0; i >= 0; i--) {
+    const higher = quotient(rest, 10);
     bytes[at + i] = ZERO + rest - 10 * higher;
     rest = higher;
   }
-  return rest;
 }
 
+/** Appends `number` / 10^scale, for an integer of at most six bytes. */
 function putDecimal(line: GrowableBuffer, number: number, scale: number): void {
   if (number < 0) put(line, HYPHEN);
   const magnitude = Math.abs(number);
-  let digits = 1;
-  for (let limit = 10; magnitude >= limit; limit *= 10) digits++;
-  const wholeDigits = Math.max(1, digits - scale);
-  const at = line.allocate(wholeDigits + (scale > 0 ? 1 + scale : 0));
+  let width = 1;
+  for (let limit = 10; magnitude >= limit; limit *= 10) width++;
+  width = Math.max(width, scale + 1);
+  const at = line.allocate(width + (scale > 0 ? 1 : 0));
   const { bytes } = line;
-  if (scale > 0) bytes[at + wholeDigits] = POINT;
-  writeDigits(bytes, at, writeDigits(bytes, at + wholeDigits + 1, magnitude, scale), wholeDigits);
+  const billions = Math.floor(magnitude / 1e9);
+  const highWidth = Math.max(0, width - 9);
+  writeDigits(bytes, at, billions, highWidth);
+  writeDigits(bytes, at + highWidth, magnitude - 1e9 * billions, width - highWidth);
+  if (scale === 0) return;
+  for (let to = at + width; to > at + width - scale; to--) bytes[to] = bytes[to - 1]!;
+  bytes[at + width - scale] = POINT;
 }
 
 /** Appends a separator and a natural number of `width` digits. */
@@ -237,9 +241,9 @@ function putTimestamp(line: GrowableBuffer, milliseconds: number): void {
   const day = Math.floor(milliseconds / DAY_MS);
   const ofDay = (milliseconds - DAY_MS * day) | 0;
   putDay(line, day);
-  putPart(line, code('T'), Math.floor(ofDay / 3_600_000), 2);
-  putPart(line, COLON, Math.floor(ofDay / 60_000) % 60, 2);
-  putPart(line, COLON, Math.floor(ofDay / 1000) % 60, 2);
+  putPart(line, code('T'), quotient(ofDay, 3_600_000), 2);
+  putPart(line, COLON, quotient(ofDay, 60_000) % 60, 2);
+  putPart(line, COLON, quotient(ofDay, 1000) % 60, 2);
   if (ofDay % 1000 !== 0) putPart(line, POINT, ofDay % 1000, 3);
   put(line, code('Z'));
 }
