@@ -25,14 +25,14 @@ const ZERO = code('0');
 const DAY_MS = 86_400_000;
 const BOOLEANS = [utf8('false'), utf8('true')];
 
-/** For each byte, whether it is printable ASCII that needs no quotes inside a cell. */
-const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
-  Number(/[ !#-+\--~]/.test(String.fromCharCode(byte))),
-);
-/** For each byte, whether a cell that begins with it needs neither quotes nor a guard against formulas. */
-const IS_PLAIN_START = Uint8Array.from({ length: 256 }, (_, byte) =>
-  Number(/\w/.test(String.fromCharCode(byte))),
-);
+const byteTable = (pattern: RegExp): Uint8Array =>
+  Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
+/** The bytes of UTF-8 that need no quotes or escapes. The controls beyond ASCII begin with 0xC2. */
+const PLAIN_BYTES = byteTable(/[ !#-+\--~\x80-\xc1\xc3-\xff]/);
+/** The same for cells that are made harmless in a spreadsheet, where invisible characters are escaped too. */
+const PLAIN_NEUTRAL_BYTES = byteTable(/[ !#-+\--~]/);
+/** The bytes with which a cell can begin that needs neither quotes nor a guard against formulas. */
+const PLAIN_FIRST_BYTES = byteTable(/[\w\x80-\xff]/);
 
 /** Formats the rows of one schema. Each result is a view that the next call of the same method overwrites. */
 export class RowFormatter {
@@ -118,7 +118,10 @@ export class RowFormatter {
     const bytes = this.#bytes;
     const start = this.#starts[f]!;
     const line = this.#line;
-    if (field.type === 'string') return putPlainText(line, bytes, afterLength(bytes, start), this.#ends[f]!);
+    if (field.type === 'string') {
+      const plainBytes = this.style.isNeutral ? PLAIN_NEUTRAL_BYTES : PLAIN_BYTES;
+      return putPlainText(line, bytes, afterLength(bytes, start), this.#ends[f]!, plainBytes);
+    }
     if (field.type === 'boolean' || field.type === 'enum') {
       putBytes(line, (field.type === 'enum' ? this.#enumCells[f]! : BOOLEANS)[bytes[start]!]!);
       return true;
@@ -181,14 +184,30 @@ function putSortableInteger(key: GrowableBuffer, bytes: Uint8Array, from: number
   for (let at = from; at < to; at++) put(key, bytes[at]!);
 }
 
-/** Appends a text and returns true if it is its own cell in either style. Otherwise it appends nothing. */
-function putPlainText(line: GrowableBuffer, bytes: Uint8Array, from: number, to: number): boolean {
-  let isPlain = IS_PLAIN_START[bytes[from]!]! & Number(bytes[to - 1] !== SPACE);
+/** Returns whether a character of three bytes begins at an offset, and may be a space. */
+function mayBeWideSpace(bytes: Uint8Array, at: number): boolean {
+  const first = bytes[at];
+  if (first === 0xe3) return bytes[at + 1] === 0x80 && bytes[at + 2] === 0x80;
+  return first === 0xe1 || first === 0xe2 || (first === 0xef && bytes[at + 1] === 0xbb);
+}
+
+/** Appends a text and returns true if it is its own cell. Otherwise it appends nothing. */
+function putPlainText(
+  line: GrowableBuffer,
+  bytes: Uint8Array,
+  from: number,
+  to: number,
+  plainBytes: Uint8Array,
+): boolean {
+  const mayHaveOuterSpace =
+    bytes[to - 1] === SPACE || mayBeWideSpace(bytes, from) || mayBeWideSpace(bytes, Math.max(from, to - 3));
+  if (mayHaveOuterSpace) return false;
+  let isPlain = PLAIN_FIRST_BYTES[bytes[from]!]!;
   const start = line.allocate(to - from);
   const target = line.bytes;
   for (let at = from; at < to; at++) {
     const byte = bytes[at]!;
-    isPlain &= IS_PLAIN[byte]!;
+    isPlain &= plainBytes[byte]!;
     target[start + at - from] = byte;
   }
   if (isPlain === 0) line.used = start;

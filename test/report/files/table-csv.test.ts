@@ -92,6 +92,22 @@ describe('reconciled.csv', () => {
     fc.assert(property, { numRuns: 1000 });
   });
 
+  it('quotes and escapes as `csvLine` does, whatever character a text begins or ends with', () => {
+    const characters = Array.from({ length: 0x10000 }, (_, unit) => String.fromCharCode(unit)).filter(
+      (each, unit) => each.isWellFormed() && (unit < 0x100 || unit % 101 === 0 || /[\s\p{Cf}]/u.test(each)),
+    );
+    const texts = characters.flatMap((each) => [each, `${each}銀`, `銀${each}`, `x${each}x`]);
+    const rows = texts
+      .filter((each) => each === each.normalize())
+      .map((each, i) => ({ values: [each, BigInt(i), null] as const }));
+    for (const isNeutral of [false, true]) {
+      const lines = rows.map(({ values: [name, id] }) =>
+        csvLine([isNeutral ? neutralise(name) : name, `${id}`, '']),
+      );
+      expect(text(reconciledCsv(schema, rows, { isNeutral }))).toBe(`name,id,balance\n${lines.join('')}`);
+    }
+  });
+
   it('orders composite keys as their values compare', () => {
     const composite = defineSchema({
       name: 'composite',
