@@ -62,7 +62,7 @@ export class GrowableBuffer {
     this.used += length;
     if (this.used > this.bytes.length) {
       // The constant spares a small buffer many allocations, each of which costs more than its memory.
-      this.bytes = copyInto(new Uint8Array(Math.ceil(1.5 * this.used) + 4096), this.bytes);
+      this.bytes = copyInto(new Uint8Array(Math.ceil(1.5 * this.used) + 16_384), this.bytes);
       this.words = wordsOf(this.bytes);
     }
     return at;
