@@ -150,6 +150,8 @@ export class World {
   /** The number of times each node has crashed. */
   readonly #crashes: number[];
   readonly #down = new Set<number>();
+  /** The nodes that were down at their start time, and start after their restart. */
+  readonly #missedStarts = new Set<number>();
   /**
    * The pending restart of each node that is down. A queued restart that is missing here was cancelled by
    * `stop`.
@@ -281,14 +283,14 @@ export class World {
     this.#now = at;
     switch (event.type) {
       case 'start':
-        this.#options.onTrace?.({ at, kind: 'start', to: event.node });
-        this.inject(event.node, this.#options.nodes[event.node]!.start());
+        this.#start(event.node);
         break;
       case 'restart':
         this.#down.delete(event.node);
         this.#restarts.delete(event.node);
         this.#options.onTrace?.({ at, kind: 'restart', to: event.node });
         this.inject(event.node, this.#options.nodes[event.node]!.restart?.() ?? NO_EFFECTS);
+        if (this.#missedStarts.delete(event.node)) this.#start(event.node);
         break;
       case 'timer':
         this.#timers[event.node]!.delete(event.id);
@@ -306,6 +308,16 @@ export class World {
         break;
     }
     return true;
+  }
+
+  #start(node: number): void {
+    // An early message can crash a node before its start time.
+    if (this.#down.has(node)) {
+      this.#missedStarts.add(node);
+      return;
+    }
+    this.#options.onTrace?.({ at: this.#now, kind: 'start', to: node });
+    this.inject(node, this.#options.nodes[node]!.start());
   }
 
   #deliver({ from, to, bytes, label, depth, depthGeneration, sentAt, crashes }: Packet): void {

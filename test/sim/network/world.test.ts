@@ -74,6 +74,15 @@ describe('World', () => {
     expect(log).toEqual(['0 start 0', '10 deliver 0>1 zero 1', '25 start 1']);
   });
 
+  it('starts a node that is down at its start time only after its restart', () => {
+    const crashing = node({ message: () => ({ ...NONE, downMs: 30 }) });
+    const { world: made, log } = world([node({ start: () => send(1, 0) }), crashing], {
+      startAt: (i) => 25 * i,
+    });
+    made.run(ALL);
+    expect(log.slice(2)).toEqual(['10 crash 1', '40 restart 1', '40 start 1']);
+  });
+
   it('orders what happens at one time by what caused it first', () => {
     const { world: made, log } = world([
       node({ start: () => both(timer('b', 10), timer('a', 10), send(1, 0)) }),
