@@ -97,7 +97,7 @@ const OVERHEAD_BYTES = 1000;
 const PROOF_CLAIM_BYTES = 1600;
 
 /**
- * Checks that the size of each honest message in an epoch is bounded by the number of records. A Byzantine
+ * Checks that the size of each honest message in an epoch is bounded by the number of claims. A Byzantine
  * bank can sign or request something arbitrarily large, and honest banks must not amplify it by passing it
  * on.
  */
@@ -107,12 +107,19 @@ export class MessageSizeChecker {
   /** The number of raw records sent, by sender and receiver. */
   readonly #recordsSent = new Map<string, number>();
 
+  /** @param baseRows the number of rows of the last sealed base */
   constructor(
     private readonly facts: CheckerFacts,
     datasets: readonly Dataset[],
     private readonly alarm: Alarm,
+    private readonly baseRows = 0,
   ) {
     this.addRun(datasets);
+  }
+
+  /** The most claims that a bank can make: each of its records, and the removal of each row of the base. */
+  get #claims(): number {
+    return this.#records + this.baseRows;
   }
 
   /** Adds the datasets of a run of the epoch. */
@@ -144,7 +151,7 @@ export class MessageSizeChecker {
         this.#onSymbols(from, message);
         break;
       case 'common-sketch':
-        this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#records);
+        this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#claims);
         break;
       case 'records':
         this.#onRecords(from, to, message);
@@ -163,8 +170,7 @@ export class MessageSizeChecker {
 
   #onInclusionRequest(from: number, { rows, symbols }: InclusionRequest): void {
     const limit =
-      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
-      2 * ITEM_BYTES * this.#records;
+      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#claims + EXTRA_SYMBOLS) + 2 * ITEM_BYTES * this.#claims;
     this.#expect(from, 'an inclusion request', ITEM_BYTES * rows.length + symbols.length, limit);
   }
 
@@ -175,7 +181,7 @@ export class MessageSizeChecker {
   #onSymbols(from: number, { part, symbols }: MessageOf<'sketch-request'>): void {
     const count = symbolCounts(symbols, part === 1)?.length ?? 0;
     if (part === 1)
-      this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#records / 4), 'symbols');
+      this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#claims / 4), 'symbols');
   }
 
   /** Checks that each record goes to a bank only a few times, which allows for retransmissions. */

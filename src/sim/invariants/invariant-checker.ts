@@ -95,6 +95,8 @@ export class InvariantChecker {
   #outliers: ReadonlySet<number> = new Set();
   #timing: TimingChecker;
   #sizes: MessageSizeChecker;
+  /** The number of rows of the last sealed base. */
+  #baseRows = 0;
   readonly #equivocations: EquivocationChecker;
   readonly #recoveries: RecoveryChecker;
   readonly #schedule: ScheduleChecker;
@@ -158,7 +160,7 @@ export class InvariantChecker {
     this.#symbols = new SketchChecker(this.facts, this.#alarm);
     this.#outliers = findOutliers(this.facts, datasets);
     this.#timing = new TimingChecker(this.facts, this.#alarm, this.#outliers.size);
-    this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm);
+    this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm, this.#baseRows);
   }
 
   /** Adds a run of the current epoch that has datasets of its own. */
@@ -386,6 +388,7 @@ export class InvariantChecker {
     this.#sealed.set(bank, { root, outcome });
     if (!this.isExcused(bank)) this.#timing.onSealed(bank);
     this.#inputs ??= inputs;
+    this.#baseRows = seal.base.rows;
     if (draft) this.#overrides = overrideSetIn(draft)?.overrides ?? [];
     this.#datasets = this.#runs.get(seal.header.run ?? 0) ?? this.#datasets;
   }

@@ -18,12 +18,11 @@ const datasets = [10, 20].map((size) =>
   ),
 );
 
-function alarmsAt(messages: readonly Message[]): string[] {
+function alarmsAt(messages: readonly Message[], baseRows = 0): string[] {
   const alarms: string[] = [];
   const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
-  const checker = new MessageSizeChecker(facts, datasets, (guarantee, what) =>
-    alarms.push(`${guarantee}: ${what}`),
-  );
+  const alarm = (guarantee: string, what: string) => alarms.push(`${guarantee}: ${what}`);
+  const checker = new MessageSizeChecker(facts, datasets, alarm, baseRows);
   for (const message of messages) checker.onMessage(0, 1, message);
   return alarms;
 }
@@ -48,6 +47,12 @@ describe('what an honest bank sends about twenty records', () => {
     ]);
     expect(alarmsAt([refusal(1e5)])).toEqual([
       expect.stringMatching(/^bytes: a sends an inclusion request in 100000 bytes/),
+    ]);
+  });
+
+  it('may also list the removal of each row of the base, and no more', () => {
+    expect(alarmsAt([common(24 * 50), common(24 * 50 + 1)], 30)).toEqual([
+      'bytes: a sends the common records in 1201 bytes, where 1200 suffice',
     ]);
   });
 
