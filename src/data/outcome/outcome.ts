@@ -23,7 +23,7 @@ import { type Break, differencesIn, type RowDecision, type ToleratedDifference }
 import { decideFields, type FieldDecision } from './decide.js';
 import type { CustomRules } from './host-rules.js';
 import { BaseChanges, wholeRecord } from './next-base.js';
-import { banksWithVersion, knownRecord, type ReconcileRequest } from './request.js';
+import { banksWithVersion, type ContestedRequest, knownRecord, type ReconcileRequest } from './request.js';
 import type { ListedRow, OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
 import { resultRoot } from './result-tree.js';
 
@@ -203,20 +203,26 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     ),
     ...differencesOf(request, decisions),
   };
-  return withExplanations(outcome, () => explanationsOf(request, decisions));
+  return withExplanations(outcome, request, decisions);
 }
 
 /**
  * Adds explanations that are computed when they are first read. There is one for each field of each contested key,
- * and a dry run never reads those of its banks.
+ * and a dry run never reads those of its banks. The common claims are left out, so that a host that keeps an outcome
+ * does not keep the dataset of its epoch too.
  */
-function withExplanations(outcome: Omit<Outcome, 'explanations'>, compute: () => Explanation[]): Outcome {
-  let explanations: Explanation[] | typeof compute = compute;
+function withExplanations(
+  outcome: Omit<Outcome, 'explanations'>,
+  { common: _, ...request }: ReconcileRequest,
+  decisions: ReadonlyMap<ConflictRow, RowDecision>,
+): Outcome {
+  let source: ContestedRequest | null = request;
+  let explanations: Explanation[] = [];
   return {
     ...outcome,
     get explanations() {
-      // Replacing the function releases the request, and with it the bank's dataset.
-      if (typeof explanations === 'function') explanations = explanations();
+      if (source) explanations = explanationsOf(source, decisions);
+      source = null;
       return explanations;
     },
   };
@@ -265,7 +271,7 @@ function differencesOf(request: ReconcileRequest, decisions: ReadonlyMap<Conflic
 }
 
 function explanationsOf(
-  request: ReconcileRequest,
+  request: ContestedRequest,
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
 ): Explanation[] {
   return [...decisions].flatMap(([row, result]) => explain(request, row, result));
@@ -284,7 +290,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRul
   return decision ? { type: 'decided', decision } : { type: 'open' };
 }
 
-function explain(request: ReconcileRequest, row: ConflictRow, result: RowDecision): Explanation[] {
+function explain(request: ContestedRequest, row: ConflictRow, result: RowDecision): Explanation[] {
   if (result.type === 'settled') return explainSettled(request, row, result.winner);
   if (result.type !== 'decided') return [];
   const { keyDigest, fields } = result.decision;
@@ -303,7 +309,7 @@ function explain(request: ReconcileRequest, row: ConflictRow, result: RowDecisio
  * Explains each field of a settled key. An input supports a field if it has that value, even if it differs in
  * other fields.
  */
-function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Entry): Explanation[] {
+function explainSettled(request: ContestedRequest, row: ConflictRow, winner: Entry): Explanation[] {
   const { schema, faults, banks } = request;
   const entries = row.column.map((version, input) =>
     version === row.classification.winner ? winner : knownRecord(request, row, input),

@@ -75,6 +75,9 @@ export interface ReconcileRequest {
   readonly idKey: Uint8Array;
 }
 
+/** A request without the claims that all inputs share, which refer to the bank's whole dataset. */
+export type ContestedRequest = Omit<ReconcileRequest, 'common'>;
+
 /**
  * Returns the record that an input holds in a row, if this bank knows it: the version was opened to all, this
  * bank holds the same version, or a dry run reveals it. Returns null if the record is hidden or the input
@@ -82,7 +85,7 @@ export interface ReconcileRequest {
  *
  * Different banks know different records, so the result may be used only for reporting, never for deciding.
  */
-export function knownRecord(request: ReconcileRequest, row: ConflictRow, input: number): Entry | null {
+export function knownRecord(request: ContestedRequest, row: ConflictRow, input: number): Entry | null {
   const version = row.column[input] ?? 0;
   if (version === 0) return null;
   const open = request.closed.has(row) ? null : request.versions.get(row)?.[version - 1];
@@ -107,7 +110,7 @@ export function anyRecord(request: ReconcileRequest, row: ConflictRow): Entry | 
 
 /** Returns the names of the inputs whose version in a row (0 for absence) passes `test`. */
 export function banksWithVersion(
-  request: ReconcileRequest,
+  request: ContestedRequest,
   row: ConflictRow,
   test: (version: number) => boolean,
 ): string[] {

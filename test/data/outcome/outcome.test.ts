@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
@@ -9,6 +12,19 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { ABSTAIN, account, names, type Row, root, rowFor, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
+
+it('an outcome whose explanations are unread does not keep the dataset in memory', async () => {
+  const { outcome, records } = (() => {
+    const request = requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith(account(3, 'other'))]);
+    return { outcome: reconcileOutcome(request), records: new WeakRef(request.common.records) };
+  })();
+  // A weak reference holds its target until the current task ends.
+  await setImmediate();
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  expect(records.deref()).toBeUndefined();
+  expect(outcome.explanations).toHaveLength(VOTE.fields.length);
+});
 
 describe('unanimous records', () => {
   const outcome = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
