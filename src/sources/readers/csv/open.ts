@@ -83,9 +83,12 @@ function isAllUtf8(file: SourceFile): boolean {
   return true;
 }
 
-/** Decodes valid UTF-8. Beyond ASCII, `transcode` is several times faster than V8's own decoder. */
-const decodeUtf8 = (bytes: Buffer): string =>
-  isAscii(bytes) ? bytes.toString('latin1') : transcode(bytes, 'utf8', 'utf16le').toString('utf16le');
+/** Decodes valid UTF-8. Beyond ASCII, `transcode` is several times faster than V8's own decoder, but Bun lacks it. */
+function decodeUtf8(bytes: Buffer): string {
+  if (isAscii(bytes)) return bytes.toString('latin1');
+  if (typeof transcode !== 'function') return bytes.toString();
+  return transcode(bytes, 'utf8', 'utf16le').toString('utf16le');
+}
 
 function decodeChunk(file: string, { bytes, offset }: Chunk, encoding: LegacyEncoding | 'utf-8'): string {
   const text = encoding === 'utf-8' && isUtf8(bytes) ? decodeUtf8(bytes) : decodeStrictly(encoding, bytes);
