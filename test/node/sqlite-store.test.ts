@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
-import { loadSqlite } from '../../src/node/storage/sqlite.js';
+import { diskFailureOf, loadSqlite } from '../../src/node/storage/sqlite.js';
 import { MemoryStore, type OperationStore } from '../../src/replication/state/store.js';
 import { tally } from '../../src/sim/replication/payments.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
@@ -54,6 +54,15 @@ describe('the store in an SQLite file', () => {
       }),
       { numRuns: 60 },
     );
+    store.close();
+  });
+
+  it('stores an empty value, which the SQLite of Node.js 22 binds as NULL', async () => {
+    const store = await SqliteStore.open(path);
+    const empty = new Uint8Array(new ArrayBuffer(0));
+    store.transact(new Map([['a/1', empty]]));
+    store.log('a').append([empty]);
+    expect([store.get('a/1'), ...store.log('a').entries]).toEqual([empty, empty]);
     store.close();
   });
 
@@ -110,4 +119,20 @@ describe('the store in an SQLite file', () => {
     path = join(folder, 'other.db');
     expect(await codeOfOpening()).toBe('SQLITE_FOREIGN');
   });
+});
+
+it('a full disk is named by its code, although all errors of the binding have the same `code`', () => {
+  const database = new (loadSqlite().DatabaseSync)(path, { readOnly: false });
+  const failureOf = (sql: string): string | null => {
+    try {
+      database.exec(sql);
+      return 'none';
+    } catch (cause) {
+      return diskFailureOf(new Error('wrapped', { cause }));
+    }
+  };
+  database.exec('CREATE TABLE t (value); PRAGMA max_page_count = 2');
+  expect(failureOf('INSERT INTO t VALUES (zeroblob(100000))')).toBe('SQLITE_FULL');
+  expect(failureOf('INSERT INTO missing VALUES (1)')).toBeNull();
+  database.close();
 });

@@ -23,8 +23,8 @@ import type { NodeDecision, ReplicationAccess } from '../operator/replication-ap
 import { DecisionHost, readCertified } from '../replication/decision-host.js';
 import { ReplicaHost } from '../replication/replica-host.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
-import { type LogError, systemCode } from '../storage/log-error.js';
-import { isDiskFailure } from '../storage/sqlite.js';
+import type { LogError } from '../storage/log-error.js';
+import { diskFailureOf } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
 import type { PeerTransport } from '../transport/types.js';
 import { hasLog, storeFolder } from './config.js';
@@ -310,10 +310,11 @@ export class NodeReplication implements ReplicationAccess {
 
 /** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
 function diskError(error: unknown, directory: string): ConcordatError<LogError> | null {
-  if (!isDiskFailure(error)) return null;
+  const cause = diskFailureOf(error);
+  if (!cause) return null;
   const { message } = error as Error;
   const path = replicaFile(directory);
-  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause: systemCode(error) } as const;
+  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
   return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${message})`, {
     cause: error,
   });

@@ -26,7 +26,7 @@ import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { isMarkedDamaged } from '../storage/base-store.js';
-import { isDiskFailure } from '../storage/sqlite.js';
+import { diskFailureOf } from '../storage/sqlite.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { readConfig, storeFolder } from './config.js';
@@ -212,7 +212,7 @@ export class NodeService {
       } catch (error) {
         const fields = errorFields(error);
         if (this.#stopAt !== null && /_CLOSED$/.test(fields.code)) break;
-        if (!TRANSIENT_ERRORS.test(fields.code) && !isDiskFailure(error) && !this.#hasDamagedBases)
+        if (!TRANSIENT_ERRORS.test(fields.code) && !diskFailureOf(error) && !this.#hasDamagedBases)
           throw error;
         this.#failure = fields.reason;
         this.log.alert('error', 'out of service', fields);

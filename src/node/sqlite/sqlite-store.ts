@@ -33,6 +33,9 @@ const WAL_PAGES = 4000;
 /** The size of SQLite's page cache. */
 const CACHE_KB = 16_000;
 
+/** A parameter for bytes. Node.js 22 binds an array on an empty buffer as NULL. */
+const BLOB = "coalesce(?, x'')";
+
 const TABLES = `
   CREATE TABLE file.state (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
   CREATE TABLE file.log (number INTEGER PRIMARY KEY, name TEXT NOT NULL, entry BLOB NOT NULL);
@@ -70,7 +73,7 @@ export class SqliteStore implements ReplicaStore {
     this.#names = database.prepare(
       'SELECT name AS value FROM state WHERE name >= ? AND name < ? ORDER BY name LIMIT ?',
     );
-    this.#put = database.prepare('INSERT OR REPLACE INTO state (name, value) VALUES (?, ?)');
+    this.#put = database.prepare(`INSERT OR REPLACE INTO state (name, value) VALUES (?, ${BLOB})`);
     this.#remove = database.prepare('DELETE FROM state WHERE name = ?');
   }
 
@@ -119,7 +122,7 @@ export class SqliteStore implements ReplicaStore {
 
   log(name: string): DurableEntries {
     const read = this.database.prepare('SELECT entry AS value FROM log WHERE name = ? ORDER BY number');
-    const insert = this.database.prepare('INSERT INTO log (name, entry) VALUES (?, ?)');
+    const insert = this.database.prepare(`INSERT INTO log (name, entry) VALUES (?, ${BLOB})`);
     const clear = this.database.prepare('DELETE FROM log WHERE name = ?');
     const append = (entries: readonly Uint8Array[]): void => {
       for (const entry of entries) insert.run(name, entry);

@@ -87,8 +87,9 @@ export const isBusy = (error: unknown): boolean => resultCodeOf(error) === SQLIT
 export const isDamage = (error: unknown): boolean =>
   [SQLITE_CORRUPT, SQLITE_NOTADB].includes(resultCodeOf(error));
 
-/** Returns whether an error, or one of its causes, is SQLite's error for a full or failing disk. */
-export function isDiskFailure(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return [SQLITE_IOERR, SQLITE_FULL].includes(resultCodeOf(error)) || isDiskFailure(error.cause);
+/** Returns the name of SQLite's code if an error, or one of its causes, reports a full or failing disk, or else null. */
+export function diskFailureOf(error: unknown): 'SQLITE_FULL' | 'SQLITE_IOERR' | null {
+  if (!(error instanceof Error)) return null;
+  if (resultCodeOf(error) === SQLITE_FULL) return 'SQLITE_FULL';
+  return resultCodeOf(error) === SQLITE_IOERR ? 'SQLITE_IOERR' : diskFailureOf(error.cause);
 }
