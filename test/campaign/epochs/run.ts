@@ -121,9 +121,11 @@ export class EpochCampaign {
   #check(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
     const { banks, epochs, reconfiguration } = scenario;
     const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
-    const simulation = new SimulatedConsortium(this.#optionsOf(first, acted));
+    const options = this.#optionsOf(first, acted);
+    const simulation = new SimulatedConsortium(options);
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
-    if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
+    if (scenario.compared && violations.length === 0)
+      violations.push(...this.#compare(scenario, options, records));
     if (!reconfiguration || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
     const change = new ReconfigurationRun(simulation, scenario, this.#suite, first.keys, spare);
@@ -142,11 +144,15 @@ export class EpochCampaign {
   /**
    * Checks what the Byzantine banks cost the others, against the same epochs with only honest banks on links
    * that take all of Δ.
+   * @param options those of the attacked epochs, so that both runs have the same overrides
    */
-  #compare(term: Configuration, records: readonly EpochRecord[]): string[] {
-    const { banks, byzantine, crashes, outages } = term.scenario;
+  #compare(
+    scenario: Scenario,
+    options: SimulatedConsortiumOptions,
+    records: readonly EpochRecord[],
+  ): string[] {
+    const { banks, byzantine, crashes, outages } = scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
-    const options = this.#optionsOf(term, new Set());
     const [first, ...later] = records.map(({ datasets }) => datasets);
     const twin = new SimulatedConsortium({
       ...options,
