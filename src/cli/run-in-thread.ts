@@ -1,3 +1,4 @@
+import { existsSync, statSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { failureLine } from '../report/terminal/failure.js';
 import { STOP_SIGNALS, StopGate, stoppedAfterWriting } from '../system/signals.js';
@@ -22,19 +23,35 @@ const RECONCILE_FLAGS = [
   '--initial-old-space-size=128',
   // If one batch of short-lived objects survives a collection, V8 would allocate all later ones in the old space.
   '--no-allocation-site-pretenuring',
-  // Hundreds of functions run for a short time each, so most inlining and loop peeling cost more to compile than they save.
+  // Peeling loops costs more to compile than it saves.
+  '--no-turbo-loop-peeling',
+];
+
+/** The total size of the files below which a run is short: hundreds of functions run, but none for long. */
+const SHORT_RUN_BYTES = 2 ** 25;
+/** Further settings for a short run, in which most optimisation and parallel collection cost more than they save. */
+const SHORT_RUN_FLAGS = [
+  '--always-sparkplug',
   '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
   '--no-turbo-inline-array-builtins',
-  '--no-turbo-loop-peeling',
+  '--no-parallel-scavenge',
+  // Later versions of Node.js lack this setting.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
+
+function tuneForReconcile(args: readonly string[]): void {
+  const bytes = args.filter((arg) => existsSync(arg)).reduce((sum, path) => sum + statSync(path).size, 0);
+  for (const flag of [...RECONCILE_FLAGS, ...(bytes < SHORT_RUN_BYTES ? SHORT_RUN_FLAGS : [])])
+    setFlagsFromString(flag);
+}
 
 /**
  * Runs a command in a worker thread, and returns its exit code. An epoch is one long computation that blocks
  * its thread, so the main thread handles signals and draws the progress line.
  */
 export async function runInThread(args: readonly string[]): Promise<number> {
-  if (args[0] === 'reconcile') for (const flag of RECONCILE_FLAGS) setFlagsFromString(flag);
+  if (args[0] === 'reconcile') tuneForReconcile(args);
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const workerData: CommandThreadData = {
