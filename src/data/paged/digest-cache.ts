@@ -15,6 +15,8 @@ export class DigestCache {
   /** The offset of the last entry that had each value of a cheap hash, or 0 for none. */
   readonly #slots: Int32Array;
   #used = 1;
+  /** The offset after the entry that was found last. */
+  #next = 0;
 
   /** @param bytes the capacity, a power of two; the index takes an eighth as much again */
   constructor(bytes = 2 ** 26) {
@@ -27,12 +29,21 @@ export class DigestCache {
    * copied into the same array at `to`.
    */
   find(words: Int32Array, from: number, end: number, to: number): boolean {
+    // Copies of a table mostly have the same order, and the next entry is near in memory, unlike a slot.
+    const isNext = this.#holds(this.#next, words, from, end);
+    const entry = isNext ? this.#next : this.#slots[this.#slotOf(words, from, end)]!;
+    if (!isNext && !this.#holds(entry, words, from, end)) return false;
+    copyWords(this.#entries, entry, words, to, DIGESTS);
+    this.#next = entry + DIGESTS + end - from;
+    return true;
+  }
+
+  /** Returns whether an entry has the record that takes the words from `from` to `end`. */
+  #holds(entry: number, words: Int32Array, from: number, end: number): boolean {
+    if (entry === 0 || entry >= this.#used) return false;
     const entries = this.#entries;
-    const entry = this.#slots[this.#slotOf(words, from, end)]!;
-    if (entry === 0) return false;
     for (let at = from, known = entry + DIGESTS; at < end; at++, known++)
       if (words[at] !== entries[known]) return false;
-    copyWords(entries, entry, words, to, DIGESTS);
     return true;
   }
 
