@@ -32,10 +32,10 @@ export function dayNumber(year: number, month: number, day: number): number | nu
   if (day > DAYS_IN_MONTH[month - 1]! + (month === 2 && isLeap(year) ? 1 : 0)) return null;
   // Years start in March here, so that the leap day comes last. An era is the calendar's 400-year cycle.
   const shifted = month > 2 ? year : year - 1;
-  const era = Math.floor(shifted / 400);
+  const era = quotient(shifted, 400);
   const yearOfEra = shifted - era * 400;
-  const dayOfYear = Math.floor((153 * (month > 2 ? month - 3 : month + 9) + 2) / 5) + day - 1;
-  const dayOfEra = yearOfEra * 365 + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100) + dayOfYear;
+  const dayOfYear = quotient(153 * (month > 2 ? month - 3 : month + 9) + 2, 5) + day - 1;
+  const dayOfEra = yearOfEra * 365 + quotient(yearOfEra, 4) - quotient(yearOfEra, 100) + dayOfYear;
   return era * 146_097 + dayOfEra - 719_468;
 }
 

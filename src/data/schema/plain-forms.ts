@@ -22,6 +22,13 @@ function digits(text: string, from: number, count: number): number {
   return number;
 }
 
+/** Parses the two digits at `from`. Returns −1 for anything else, so that dates and times need no floats. */
+function twoDigits(text: string, from: number): number {
+  const tens = text.charCodeAt(from) - ZERO;
+  const ones = text.charCodeAt(from + 1) - ZERO;
+  return tens >= 0 && tens <= 9 && ones >= 0 && ones <= 9 ? 10 * tens + ones : -1;
+}
+
 /**
  * Parses a number such as `-12.5` (an optional minus, digits and at most one point), scaled by 10^scale.
  * Returns null for any other form.
@@ -50,10 +57,11 @@ export function plainUnits(text: string, scale: number): number | null {
 /** Parses `yyyy-MM-dd` at the start of a text into year, month and day. Returns null for any other form. */
 export function plainDay(text: string): readonly [year: number, month: number, day: number] | null {
   if (text.charCodeAt(4) !== MINUS || text.charCodeAt(7) !== MINUS) return null;
-  const year = digits(text, 0, 4);
-  const month = digits(text, 5, 2);
-  const day = digits(text, 8, 2);
-  return Number.isNaN(year + month + day) ? null : [year, month, day];
+  const century = twoDigits(text, 0);
+  const year = twoDigits(text, 2);
+  const month = twoDigits(text, 5);
+  const day = twoDigits(text, 8);
+  return (century | year | month | day) < 0 ? null : [100 * century + year, month, day];
 }
 
 /**
@@ -65,10 +73,10 @@ export function plainTime(text: string): number | null {
   if (!hasFraction && text.length !== 20) return null;
   if (text[10] !== 'T' || text[13] !== ':' || text[16] !== ':' || text[text.length - 1] !== 'Z') return null;
   if (hasFraction && text.charCodeAt(19) !== POINT) return null;
-  const hour = digits(text, 11, 2);
-  const minute = digits(text, 14, 2);
-  const second = digits(text, 17, 2);
-  if (!(hour <= 23 && minute <= 59 && second <= 59)) return null;
+  const hour = twoDigits(text, 11);
+  const minute = twoDigits(text, 14);
+  const second = twoDigits(text, 17);
+  if ((hour | minute | second) < 0 || hour > 23 || minute > 59 || second > 59) return null;
   const fraction = hasFraction ? digits(text, 20, 3) : 0;
   return Number.isNaN(fraction) ? null : ((hour * 60 + minute) * 60 + second) * 1000 + fraction;
 }
