@@ -130,6 +130,7 @@ const SEAL = {
   unopened: [0, 0, 0, 0],
   agreed: { summed: [] },
   executors: [0, 1, 2],
+  base: { rows: 0 },
   commit: { signers: [0, 1, 2] },
 };
 

@@ -89,6 +89,7 @@ export function sealed({
       agreed: { summed: [] },
       root: bytes(root),
       executors,
+      base: { rows: 0 },
       commit: { signers, value: bytes(value) },
     },
     outcome: rows && { base: stored ? baseOf(stored) : EMPTY_BASE, list: { rows } },
