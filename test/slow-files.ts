@@ -116,6 +116,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/signer/signer.test.ts',
   'test/sources/five-forms.test.ts',
   'test/package/api-reports.test.ts',
+  'test/package/public-api.test.ts',
   'test/package/docstring-examples.test.ts',
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',

@@ -1,60 +1,63 @@
-// `npm run build`: compiles src/ incrementally into dist/, deletes output whose source is gone, removes comments
-// from the JavaScript, lists the declarations that the package leaves out, and bundles the playground and the chart
-// library.
-// If neither its inputs nor dist/ have changed since the last build, it writes nothing. Scripts that begin with
-// a build can therefore run side by side.
+// `npm run build`: compiles src/ into dist/ with esbuild, deletes output whose source is gone, and bundles the playground
+// and the chart library. It does not check types.
+//
+// `npm run build:types` (the option --types) also emits the declaration files with the TypeScript compiler, which takes
+// ten times as long. Only the packed package, the API reports and their tests need them.
+//
+// A step whose inputs and output have not changed since its last run writes nothing. Scripts that begin with a build
+// can therefore run side by side.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, posix, resolve, sep } from 'node:path';
-import { buildSync } from 'esbuild';
+import { dirname, join, posix, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { build } from 'esbuild';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** Entries of dist/ that have no source in src/: the compiler's cache, the bundles, the list for npm, and the lock of tests that build. */
-const WITHOUT_SOURCE = new Set([
-  'build.tsbuildinfo',
-  'playground',
-  'report/html/chart-library.js',
-  '.building',
-  '.npmignore',
-]);
+/** Entries of dist/ that have no source in src/: the bundles, the list for npm, and the lock of tests that build. */
+const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building', '.npmignore']);
 
-/** The files and folders on which the output depends. npm's own lock file stands for the installed packages. */
-const INPUTS = [
-  'src',
-  'tools',
-  'LICENSE',
-  'package.json',
-  'tsconfig.json',
-  'tsconfig.build.json',
-  'node_modules/.package-lock.json',
-];
+/** The files outside src/ and tools/ on which the output depends. The lock file stands for the installed packages. */
+const SETTINGS = ['LICENSE', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
 
-/** Holds the digests of the inputs and of dist/ after the last successful build. */
-const LAST_BUILD = join(ROOT, 'node_modules/.cache/last-build');
+/** Returns the files under a folder, sorted, as paths from the project's root. */
+function filesIn(folder) {
+  if (!existsSync(join(ROOT, folder))) return [];
+  return readdirSync(join(ROOT, folder), { withFileTypes: true })
+    .filter(({ name }) => name !== 'node_modules')
+    .flatMap((entry) => {
+      const name = posix.join(folder, entry.name);
+      return entry.isDirectory() ? filesIn(name) : [name];
+    })
+    .sort();
+}
 
-/** Returns a digest of the names and contents of these files, and of all files in these folders. */
-function digestOf(names) {
+/** Returns a digest of the names and contents of these files. */
+function digestOf(files) {
   const hash = createHash('sha256');
-  const add = (name) => {
-    const path = join(ROOT, name);
-    const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats?.isFile()) hash.update(`${name}\0${stats.size}\0`).update(readFileSync(path));
-    if (stats?.isDirectory()) for (const entry of readdirSync(path).sort()) add(posix.join(name, entry));
-  };
-  for (const name of names) add(name);
+  for (const name of files) {
+    const content = readFileSync(join(ROOT, name));
+    hash.update(`${name}\0${content.length}\0`).update(content);
+  }
   return hash.digest('hex');
+}
+
+/**
+ * Runs a step unless its inputs and its output are as they were after its last success.
+ *
+ * @param isOutput says whether the step writes a given file of dist/
+ */
+async function runIfStale(name, inputs, isOutput, step) {
+  const stamp = join(ROOT, `node_modules/.cache/last-build-${name}`);
+  // The inputs are read before the step, so that a file that is edited meanwhile causes another build.
+  const inputDigest = digestOf(inputs);
+  const digests = () => `${inputDigest} ${digestOf(filesIn('dist').filter(isOutput))}\n`;
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === digests()) return;
+  await step();
+  mkdirSync(dirname(stamp), { recursive: true });
+  writeFileSync(stamp, digests());
 }
 
 function hasSource(output) {
@@ -62,7 +65,7 @@ function hasSource(output) {
   return stem !== undefined && ['ts', 'js'].some((type) => existsSync(join(ROOT, 'src', `${stem}.${type}`)));
 }
 
-/** Deletes stale files and empty folders under this folder of dist/. The compiler leaves them, and `npm pack` would ship them. */
+/** Deletes stale files and empty folders under this folder of dist/, which `npm pack` would otherwise ship. */
 function removeStaleOutput(folder) {
   for (const entry of readdirSync(join(ROOT, 'dist', folder), { withFileTypes: true })) {
     const name = posix.join(folder, entry.name);
@@ -75,25 +78,35 @@ function removeStaleOutput(folder) {
   }
 }
 
-/**
- * Removes the comments from the compiled JavaScript, apart from licences. The declarations keep theirs, which the
- * compiler's own option would remove too. Nothing is minified, so stack traces stay readable.
- */
-function removeComments() {
-  const dist = join(ROOT, 'dist');
-  const compiled = readdirSync(dist, { recursive: true }).filter(
-    (name) => name.endsWith('.js') && existsSync(join(ROOT, 'src', name.replace(/js$/, 'ts'))),
-  );
-  buildSync({
-    entryPoints: compiled.map((name) => join(dist, name)),
-    outbase: dist,
-    outdir: dist,
-    allowOverwrite: true,
+/** Compiles each source to one file without comments. Nothing is minified, so stack traces stay readable. */
+async function emitJavaScript() {
+  const sources = filesIn('src');
+  await build({
+    absWorkingDir: ROOT,
+    entryPoints: sources,
+    outbase: 'src',
+    outdir: 'dist',
+    // The scripts that report pages embed are shipped as they are written.
+    loader: { '.js': 'copy' },
+    target: 'es2023',
     charset: 'utf8',
     legalComments: 'inline',
-    tsconfigRaw: {},
+    tsconfig: 'tsconfig.build.json',
     logLevel: 'error',
   });
+  removeStaleOutput('');
+  // This import is dynamic because the bundler's script imports from dist/.
+  await import('./playground/build.mjs');
+}
+
+function emitDeclarations() {
+  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
+  const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], {
+    cwd: ROOT,
+    stdio: 'inherit',
+  });
+  if (status !== 0) process.exit(status ?? 1);
+  ignoreUnreachableDeclarations();
 }
 
 /** Keeps out of the package every declaration file that no entry point imports, directly or indirectly. */
@@ -108,27 +121,19 @@ function ignoreUnreachableDeclarations() {
     for (const [, stem] of code.matchAll(/(?:from |import[ (])['"](\.[^'"]+)\.js['"]/g))
       reachable.add(posix.join(posix.dirname(file), `${stem}.d.ts`));
   }
-  const unreachable = readdirSync(join(ROOT, 'dist'), { recursive: true })
-    .map((name) => name.replaceAll(sep, '/'))
-    .filter((name) => name.endsWith('.d.ts') && !reachable.has(`dist/${name}`));
-  writeFileSync(join(ROOT, 'dist/.npmignore'), unreachable.map((name) => `/${name}\n`).join(''));
+  const unreachable = filesIn('dist').filter((name) => name.endsWith('.d.ts') && !reachable.has(name));
+  const lines = unreachable.map((name) => `/${posix.relative('dist', name)}\n`);
+  writeFileSync(join(ROOT, 'dist/.npmignore'), lines.join(''));
 }
 
-// The inputs are read before the build, so that a file that is edited meanwhile causes another one.
-const inputs = digestOf(INPUTS);
-const digests = () => `${inputs} ${digestOf(['dist'])}\n`;
-if (existsSync(LAST_BUILD) && readFileSync(LAST_BUILD, 'utf8') === digests()) process.exit(0);
+const isDeclarationOutput = (name) => name.endsWith('.d.ts') || name === 'dist/.npmignore';
 
-const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
-const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], {
-  cwd: ROOT,
-  stdio: 'inherit',
-});
-if (status !== 0) process.exit(status ?? 1);
-removeStaleOutput('');
-removeComments();
-ignoreUnreachableDeclarations();
-// This import is dynamic because the bundler's script imports from dist/.
-await import('./playground/build.mjs');
-mkdirSync(dirname(LAST_BUILD), { recursive: true });
-writeFileSync(LAST_BUILD, digests());
+const { values: options } = parseArgs({ options: { types: { type: 'boolean' } } });
+const inputs = [...SETTINGS, ...filesIn('src')];
+await runIfStale(
+  'javascript',
+  [...inputs, ...filesIn('tools')],
+  (name) => !isDeclarationOutput(name),
+  emitJavaScript,
+);
+if (options.types) await runIfStale('declarations', inputs, isDeclarationOutput, emitDeclarations);

@@ -7,16 +7,19 @@ import { vi } from 'vitest';
 /** The project's directory. */
 export const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = join(ROOT, 'dist/cli/main.js');
+const TYPES = join(ROOT, 'dist/index.d.ts');
 const LOCK = join(ROOT, 'dist/.building');
 
 /**
  * Builds `dist` unless it is newer than every source. Test files run in parallel, so one builds while the
  * others wait.
+ *
+ * @param types also builds the declaration files, which only slow tests may ask for
  */
-export function build(): void {
+export function build({ types = false } = {}): void {
   // Avoid taking the lock if possible: it would appear and vanish in a folder that another test may be
   // packing.
-  if (isBuilt() && !existsSync(LOCK)) return;
+  if (isBuilt(types ? TYPES : MAIN) && !existsSync(LOCK)) return;
   mkdirSync(join(ROOT, 'dist'), { recursive: true });
   for (const deadline = Date.now() + 100_000; ; ) {
     try {
@@ -29,16 +32,13 @@ export function build(): void {
     }
   }
   try {
-    if (!isBuilt())
-      execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'], {
-        cwd: ROOT,
-      });
+    execFileSync(process.execPath, ['tools/build.mjs', ...(types ? ['--types'] : [])], { cwd: ROOT });
   } finally {
     rmdirSync(LOCK);
   }
 }
 
-const isBuilt = (): boolean => existsSync(MAIN) && newestSource() <= statSync(MAIN).mtimeMs;
+const isBuilt = (output: string): boolean => existsSync(output) && newestSource() <= statSync(output).mtimeMs;
 
 function newestSource(): number {
   const files = readdirSync(join(ROOT, 'src'), { recursive: true, withFileTypes: true }).filter((e) =>

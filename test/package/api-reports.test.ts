@@ -6,7 +6,7 @@ import { build, ROOT } from '../cli/built.js';
 import { SamplePackage } from './sample-package.js';
 
 it('the reports in api/ describe the built package', () => {
-  build();
+  build({ types: true });
   const advice =
     'The public API has changed. If that is intended, run `npm run api`, review `git diff api`, and commit it';
   expect(staleReports(ROOT), advice).toEqual([]);

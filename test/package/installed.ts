@@ -57,7 +57,7 @@ export class Installed {
   readonly tarball: string;
 
   constructor() {
-    build();
+    build({ types: true });
     const packed = execFileSync(
       'npm',
       [

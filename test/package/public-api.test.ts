@@ -13,7 +13,7 @@ import { SamplePackage } from './sample-package.js';
 describe('the public API', () => {
   let surfaces: Surface[];
   beforeAll(() => {
-    build();
+    build({ types: true });
     surfaces = readSurfaces(ROOT);
   });
 
