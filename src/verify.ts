@@ -11,14 +11,12 @@
  * @module concordat/verify
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { VerifiedCosignatures } from './protocol/seal/cosignatures.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
 export type { VerifiedReceipt } from './protocol/seal/receipts/claim.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export type { VerifyOptions } from './protocol/seal/verifier.js';
 export {
   sealOverSeals,
-  verifyCosignedSeal,
   verifyPartitions,
   verifyReceipt,
 } from './protocol/seal/verify-documents.js';

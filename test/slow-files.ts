@@ -8,7 +8,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/feeds/postgres.test.ts',
   'test/report/files/tree-file.test.ts',
   'test/cli/commands/cases.test.ts',
-  'test/cli/commands/post-quantum.test.ts',
   'test/cli/commands/reveal-sign.test.ts',
   'test/cli/commands/verify.test.ts',
   'test/matching/matcher/accuracy.test.ts',

@@ -10,14 +10,12 @@ import { loadBls } from '../crypto/bls/load.js';
 import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
-import { POST_QUANTUM_NAMES } from '../crypto/keys/post-quantum.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
 import { needsLog } from '../matching/period/machine.js';
 import { createMatchingStore } from '../node/matching/store.js';
-import { expectCanSucceed, expectNoCosigning, isMatching } from '../node/matching/terms.js';
+import { expectCanSucceed, isMatching } from '../node/matching/terms.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
-import { checkedScheme, loadPostQuantum } from '../node/post-quantum/schemes.js';
 import {
   address,
   CheckedFile,
@@ -212,7 +210,6 @@ export const consortiumSchema = strictSection({
       : v.record(v.string(), address, 'must be an object of addresses by bank, or a list of names'),
   ),
   ...settingMembers,
-  postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
   partitions: v.optional(
     v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
   ),
@@ -244,12 +241,10 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
   if (isMatching(schema)) {
-    expectNoCosigning(terms.postQuantum);
     if (terms.replication?.machine)
       usageError(`${file}: leave out "replication.machine": matching runs its own state machine`);
     if (needsLog({ size: ids.length })) loadSqlite();
   }
-  const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
   const machine = terms.replication?.machine && beside(terms.replication.machine);
   if (machine) {
     loadSqlite();
@@ -266,7 +261,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const secrets = await folder.openKeys(suite);
   const manifests = await withComplaintFile(exchange, async () => {
     const among = { ...folder.exchange, ids };
-    const manifest = await runSetupExchange({ agreed, settings, scheme }, among, secrets, suite);
+    const manifest = await runSetupExchange({ agreed, settings }, among, secrets, suite);
     return count ? exchangePartitions(manifest, among, secrets) : [manifest];
   }).finally(() => secrets.erase());
   const config = {
@@ -325,9 +320,8 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     if (flags.data && !inForce.manifest.hasTable) usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
     showPrivacyNotice({ ...terms.agreed, banks: ids });
-    const scheme = (await checkedScheme(inForce.manifest.banks)) ?? undefined;
     const manifest = await withComplaintFile(exchange, () =>
-      runSetupExchange({ ...terms, scheme }, { ...folder.exchange, ids }, secrets, suite),
+      runSetupExchange(terms, { ...folder.exchange, ids }, secrets, suite),
     );
 
     const admission = admissionFile(exchange);
@@ -611,7 +605,6 @@ async function signSuccessor(
   const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
   if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
-  const scheme = (await checkedScheme(consortium.manifest.banks)) ?? undefined;
   // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
   const own = join(config.successors, `${changeName(change)}-after-${consortium.chain.epoch}`);
   for (const folder of [own, exchange]) createFolder(folder);
@@ -641,7 +634,7 @@ async function signSuccessor(
     progress: progressOn(process.stderr),
   };
   const secrets = await keyring.secretsOf(consortium);
-  return withComplaintFile(exchange, () => runSetupExchange({ ...terms, scheme }, among, secrets, suite));
+  return withComplaintFile(exchange, () => runSetupExchange(terms, among, secrets, suite));
 }
 
 /** Adds a bank's address to `node.json`, and keeps the file's layout and permissions. */

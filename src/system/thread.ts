@@ -1,5 +1,5 @@
 /**
- * Worker threads, for trusted code that would block the event loop: OPRF arithmetic, post-quantum signatures
+ * Worker threads, for trusted code that would block the event loop: OPRF arithmetic
  * and long commands. Code that may crash or exhaust memory runs in a `Subprocess` instead.
  */
 

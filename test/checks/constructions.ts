@@ -80,7 +80,7 @@ export const CONSTRUCTIONS: readonly Construction[] = [
   },
   {
     name: "Keystores (EIP-2335), and the derivation paths of a bank's keys",
-    files: ['src/crypto/keys/keystore.ts', 'src/crypto/keys/keys.ts', 'src/crypto/keys/post-quantum.ts'],
+    files: ['src/crypto/keys/keystore.ts', 'src/crypto/keys/keys.ts'],
     testedAgainst: "the EIP's vectors; properties",
     tests: ['test/crypto/keys/eip-2335.test.ts', 'test/crypto/keys/keys.test.ts'],
   },

@@ -77,7 +77,6 @@ export const DERIVATIONS: readonly Derivation[] = [
     key: 'vault key',
     context: 'consortium, counter, nonce of the process',
   },
-  { value: 'Seed of the post-quantum key', key: 'vault key', context: 'signature scheme' },
   { value: 'Keys of a bank, including the vault key', key: 'mnemonic', context: 'derivation path' },
   { value: 'Key of a keystore', key: 'password', context: 'a random salt, cost' },
   {

@@ -240,11 +240,10 @@ describe('every parameter of a manifest', () => {
   });
 
   it('can be set in consortium.json, so private goes with proven totals, of which every signer is told', async () => {
-    writeConsortium({ ...settings, postQuantum: 'ml-dsa-65' }, BANKS.toReversed());
+    writeConsortium(settings, BANKS.toReversed());
     const said = await init();
     const created = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(created.body).toMatchObject(expected);
-    expect(created.banks.map(({ postQuantum }) => postQuantum?.scheme)).toEqual(Array(4).fill('ml-dsa-65'));
     expect(said.match(/A series of totals reveals a single changed balance exactly/g)).toHaveLength(4);
     expect(folder.json('a/node.json').proofKeys).toBe(folder.at('ceremony/proving.zkey'));
   });

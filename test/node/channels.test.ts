@@ -45,12 +45,11 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
     signer: 2,
     'start-barrier': 3,
     succession: 4,
-    cosignatures: 5,
-    receipts: 6,
-    log: 7,
-    decisions: 8,
-    matching: 9,
-    'period-requests': 10,
+    receipts: 5,
+    log: 6,
+    decisions: 7,
+    matching: 8,
+    'period-requests': 9,
   });
   for (const channel of CHANNELS)
     expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });

@@ -61,7 +61,7 @@ Peer.prototype.send = function (bytes) {
  * number of writes.
  */
 const written = {};
-const PURPOSES = { 'start-barrier': 'start barrier', cosignatures: 'receipts', receipts: 'receipts' };
+const PURPOSES = { 'start-barrier': 'start barrier', receipts: 'receipts' };
 const readers = new WeakMap();
 const { write } = Link.prototype;
 Link.prototype.write = function (chunk) {

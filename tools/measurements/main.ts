@@ -60,11 +60,6 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
     legend: 'The table gives the share of epochs in which a Byzantine bank leads first, for each strategy.',
     program: 'tools/run.mjs tools/measurements/leader-schedule.ts',
   },
-  'post-quantum': {
-    title: 'Post-quantum signatures',
-    legend: 'Times are mean processor time.',
-    program: 'tools/run.mjs tools/measurements/post-quantum.ts 2',
-  },
 };
 
 /** Runs a measurement and returns its section, or null if it failed. */

@@ -4,20 +4,13 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import {
-  POST_QUANTUM_NAMES,
-  type PostQuantumName,
-  type PostQuantumScheme,
-} from '../../crypto/keys/post-quantum.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
-import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
 import { chosenProfile } from '../../node/setup/terms.js';
 import type { Profile } from '../../protocol/config/parameters.js';
-import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import { type SetupKeys, setupKeys } from '../../protocol/config/setup.js';
 import { keysDocument, readSetupDocument } from '../../protocol/config/setup-documents.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
@@ -50,7 +43,6 @@ interface KeygenFlags extends UnlockOptions {
   readonly keystore?: string;
   readonly out?: string;
   readonly kdfCost?: number;
-  readonly postQuantum?: PostQuantumName;
   readonly json?: boolean;
 }
 
@@ -91,11 +83,6 @@ export function define(command: Command): void {
       'derive the keys from the mnemonic in this file; `-` reads standard input',
     )
     .option('--keystore <file>', 'use this existing keystore, and write only a new public-key file')
-    .option(
-      '--post-quantum <scheme>',
-      'also derive a key that co-signs seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
-      oneOf(POST_QUANTUM_NAMES),
-    )
     .addOption(SETTINGS.profile.option())
     .addOption(succeedsOption())
     .addOption(sharesOption())
@@ -134,13 +121,12 @@ async function run(flags: KeygenFlags): Promise<void> {
   if (flags.lostShare && !predecessor)
     usageError('--lost-share requires --succeeds with a manifest that has an OPRF key');
   if (flags.shares !== undefined && profile === 'shared') usageError('--shares requires --profile private');
-  const scheme = flags.postQuantum && (await loadPostQuantum(flags.postQuantum));
   const created = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
   const shares = new ShareFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
   const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
-  const keys = keysDocument({ ...publicKeysOf(bls, secrets, id, scheme), ...offer });
+  const keys = keysDocument({ ...publicKeysOf(bls, secrets, id), ...offer });
   // Parse the document as the other banks will, before anything is written.
   readSetupDocument(keys);
   writeNewFiles([
@@ -167,10 +153,9 @@ async function run(flags: KeygenFlags): Promise<void> {
 }
 
 /** Derives the public keys, and then erases the secrets. */
-function publicKeysOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): SetupKeys {
+function publicKeysOf(bls: Bls, secrets: BankSecrets, id: string): SetupKeys {
   try {
-    const keys = setupKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
-    return scheme ? { ...keys, postQuantum: postQuantumKey(keys, secrets, scheme) } : keys;
+    return setupKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
   } finally {
     secrets.erase();
   }

@@ -3,8 +3,6 @@ import { type Command, Option } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { expectNoCosigning, isMatching } from '../../node/matching/terms.js';
-import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
@@ -17,7 +15,6 @@ import {
 } from '../../node/setup/terms.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type ManifestProposal, proposalDigest } from '../../protocol/config/manifest-proposal.js';
-import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
 import {
   assembleManifest,
@@ -97,7 +94,6 @@ async function make(files: readonly string[], flags: ManifestFlags, progress: Pr
   const documents = readSetupFiles(files);
   const suite = defaultSuite(await loadBls());
   const proposal = await proposalOf(documents, flags, suite.bls, progress);
-  await checkedScheme(proposal.banks);
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const signatures = documents.flatMap((each) => (each.kind === 'signature' ? [each.signature] : []));
   if (reveals.length === 0 && signatures.length === 0) {
@@ -147,7 +143,6 @@ async function newProposal(
     predecessor: inForce,
     spell: asOption,
   });
-  if (isMatching(schema)) expectNoCosigning(schemeOf(banks));
   const otherProfile = banksOfOtherProfile(terms.profile, banks);
   if (otherProfile)
     usageError(

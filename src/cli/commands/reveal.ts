@@ -4,7 +4,6 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
-import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
 import { dkgOf, proposalDigest } from '../../protocol/config/manifest-proposal.js';
@@ -52,7 +51,6 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const { keys } = readSetupFile(files.keys, ['keys']);
   const bls = await loadBls();
   const proposal = proposeManifest(readSetupFile(proposalFile, ['proposal']).proposal, bls);
-  await checkedScheme(proposal.banks);
   const digest = proposalDigest(proposal);
   if (
     existsSync(files.reveal) &&

@@ -4,7 +4,6 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { expectCanSucceed } from '../../node/matching/terms.js';
-import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { eraseFormerShares } from '../../node/service/keyring.js';
 import {
   genesisConfiguration,
@@ -99,12 +98,11 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
   if (old === undefined && !lost)
     usageError('give the current keystore as --old, or --lost if the bank no longer has it');
   const { suite, manifest } = await readInForce(flags);
-  const scheme = await checkedScheme(manifest.banks);
   // Both keystores must have one password, because a running node opens the new one with the password that it has.
   const unlock = { ...flags, password: await readPassword(flags.passwordFile, false) };
   await withKeystore(flags.keystore, unlock, suite.bls, async (next) => {
     const requestWith = (current: BankSecrets | null) =>
-      rotationRequest(manifest, bank, next, current, suite, scheme, flags.newKey);
+      rotationRequest(manifest, bank, next, current, suite, flags.newKey);
     const request =
       old === undefined ? requestWith(null) : await withKeystore(old, unlock, suite.bls, requestWith);
     const folder = new RotationFolder(
@@ -127,7 +125,6 @@ async function approve(path: string, flags: StepFlags & { fingerprint: string })
   if (rotation.request.id === null)
     usageError('this is a refresh: each bank runs `concordat rotate refresh`');
   const { id, endorsement } = rotation.request;
-  await checkedScheme(rotation.banks);
   // The error does not show the right fingerprint, because the operator would just copy it.
   if (flags.fingerprint.replaceAll(/\s/g, '').toLowerCase() !== toHex(rotation.fingerprint))
     inputError(folder.requestFile, `it has another fingerprint: ask ${id} whether the request is theirs`);

@@ -1,26 +1,20 @@
-import { existsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
-import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import {
   type ConsortiumConfiguration,
   genesisConfiguration,
   latestConfiguration,
 } from '../../node/service/reconfiguration.js';
-import { cosignaturesBeside } from '../../node/service/signature-topics.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { DEALING_FAULTS } from '../../protocol/oprf/dkg/messages.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
-import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
-import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';
@@ -43,8 +37,6 @@ import { printJson, printPage } from '../output.js';
 import { progressOn } from '../progress.js';
 
 interface VerifyFlags {
-  readonly cosignatures?: string;
-  readonly classicalOnly?: boolean;
   readonly manifest: string;
   readonly successors?: string;
   readonly predecessors?: readonly string[];
@@ -87,8 +79,6 @@ export function define(command: Command): void {
       '--successors <folder>',
       'follow the reconfigurations in this folder, from the genesis manifest to that of the seal or audit log',
     )
-    .option('--cosignatures <file>', 'the seal’s post-quantum signatures (default: next to its folder)')
-    .option('--classical-only', 'skip the post-quantum signatures that the manifest requires')
     .option('--result <reconciled.csv>', 'also prove that this table is the sealed result')
     .option('--tree <tree.bin>', 'the tree of that table (default: next to it)')
     .option('--schema <schema.json>', 'also check that this is the manifest’s schema')
@@ -111,7 +101,7 @@ export function define(command: Command): void {
       new Option(
         '--complaint',
         'the file is a complaint against a dealer of the OPRF key; --manifest may also be the proposal or the dealer’s public-key file',
-      ).conflicts('successors cosignatures receipt result schema partitions decision audit'.split(' ')),
+      ).conflicts('successors receipt result schema partitions decision audit'.split(' ')),
     )
     .addOption(
       new Option('--oprf-evidence', 'the file is a node’s proof of a false OPRF response').conflicts(
@@ -183,9 +173,6 @@ async function verify(input: Input): Promise<Verified> {
     genesis: toHex(trusted.consortiumId),
     reconfigurations: [...configuration.earlierEpochs, configuration.chain.epoch].slice(1),
   };
-  if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.oprfEvidence)
-    // The trusted manifest is checked too, because a forged successor could drop the post-quantum keys.
-    for (const each of [trusted, manifest]) expectClassical(each, flags);
   if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
 
   if (flags.oprfEvidence) {
@@ -218,14 +205,13 @@ async function verify(input: Input): Promise<Verified> {
 
   const seal = asVerification(file, () => readSeal(json, manifest));
   const verified = asVerification(file, () => checkSeal(manifest, seal, suite));
-  const cosigned = await verifyCosignatures(input, seal, manifest, trusted);
   const result =
     flags.result === undefined ? null : verifySealedTable(manifest, seal, flags.result, flags.tree);
   const table = result && `${result.file} is the sealed result: ${counted(result.rows, 'row')}`;
   return {
-    json: { ...sealJson(manifest, verified), ...history, ...cosigned?.json, ...(result && { result }) },
+    json: { ...sealJson(manifest, verified), ...history, ...(result && { result }) },
     page: (paint) => [
-      ...sealLines(manifest, verified, history, cosigned?.text, paint),
+      ...sealLines(manifest, verified, history, paint),
       ...labelledLines([['Table', table]], paint),
     ],
   };
@@ -233,17 +219,14 @@ async function verify(input: Input): Promise<Verified> {
 
 /** Verifies the seal of a period, or the receipt for a match. */
 function verifyMatching({ file, json, flags, suite }: Input, manifest: Manifest): Verified {
-  const { result, successors, cosignatures, partitions, oprfEvidence } = flags;
+  const { result, successors, partitions, oprfEvidence } = flags;
   for (const [option, value] of Object.entries({
     result,
     successors,
-    cosignatures,
     partitions,
     'oprf-evidence': oprfEvidence,
   }))
     if (value !== undefined) usageError(`--${option} does not apply to a consortium that matches rows`);
-  if (schemeOf(manifest.banks) && !flags.classicalOnly)
-    usageError('the manifest has post-quantum keys, which do not sign periods; give --classical-only');
   if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
   const describe = flags.receipt ? describeMatchReceipt : describePeriodSeal;
   const verified = asVerification(file, () => describe(manifest, json, suite));
@@ -279,58 +262,6 @@ function expectSchema(manifest: Manifest, file: string): void {
     if (toHex(digest) !== toHex(manifest.schema.digest))
       throw new ConcordatError({ code: 'SCHEMA_NOT_OF_MANIFEST' }, 'the manifest has another schema');
   });
-}
-
-/**
- * Refuses a document that has only classical signatures if the manifest has post-quantum keys, unless the
- * user gave `--classical-only`.
- */
-function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: VerifyFlags): void {
-  if (cosignatures !== undefined) usageError('--cosignatures requires a seal');
-  if (schemeOf(manifest.banks) && !classicalOnly)
-    usageError('the manifest has post-quantum keys, which sign only single seals; give --classical-only');
-}
-
-/**
- * Verifies the post-quantum co-signatures of a seal whose classical signatures are valid. Only the manifests decide whether they
- * are required, never the seal or the file. Returns null if they are not.
- * @param trusted the manifest that the user gave: `manifest` itself, or the genesis manifest that it succeeds
- */
-async function verifyCosignatures(
-  { file: sealFile, flags }: Input,
-  seal: Seal,
-  manifest: Manifest,
-  trusted: Manifest,
-) {
-  if (flags.classicalOnly && flags.cosignatures !== undefined)
-    usageError('--classical-only and --cosignatures exclude each other');
-  const name = schemeOf(trusted.banks) ?? schemeOf(manifest.banks);
-  if (!name && flags.cosignatures === undefined) return null;
-  const describe = (postQuantum: object, text: string) => ({
-    json: { signatures: { classical: { holds: true }, postQuantum } },
-    text: `BLS12-381 and Ed25519 hold; ${text}`,
-  });
-  if (flags.classicalOnly) return describe({ scheme: name, holds: null }, `${name} was NOT checked`);
-  const file = flags.cosignatures ?? cosignaturesBeside(dirname(sealFile));
-  if (!name || !existsSync(file))
-    return asVerification(sealFile, () => {
-      const lack = name
-        ? `the manifest also requires ${name}, and there is no ${file}: see --cosignatures`
-        : 'the manifest has no post-quantum keys';
-      throw new ConcordatError(
-        { code: 'COSIGNATURES_MISSING' },
-        `its classical signatures hold, but ${lack}`,
-      );
-    });
-  const scheme = await loadPostQuantum(name);
-  const document = readJson(file);
-  const found = asVerification(file, () =>
-    checkCosignatures(manifest, seal, document, scheme, trusted === manifest ? undefined : trusted),
-  );
-  return describe(
-    { ...found, holds: true },
-    `${name} holds, by ${found.signers.join(', ')} (${found.wanted} required)`,
-  );
 }
 
 async function verifyAuditLog(

@@ -250,14 +250,6 @@ export const HASH_DOMAINS = [
   'partition',
   /** The root of a seal over all partitions: each one's consortium and link to its next epoch, in order. */
   'partitions',
-  /** The seed of a bank's post-quantum key. Keyed with its vault key, over scheme and counter. */
-  'post-quantum-seed',
-  /**
-   * The digest that a post-quantum key signs about its owner: name, four classical keys, scheme and that key.
-   */
-  'post-quantum-key',
-  /** The digest that executors co-sign: the genesis id and the digest of an epoch's result statement. */
-  'cosignature',
   /** A signed statement of matching: version, consortium, type, period and body. */
   'matching-statement',
   /** A bank's seed for one pair. Keyed with its vault key, over consortium, period, counterparty and input. */

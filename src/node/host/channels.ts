@@ -12,7 +12,6 @@ export const CHANNELS = [
   'signer',
   'start-barrier',
   'succession',
-  'cosignatures',
   'receipts',
   'log',
   'decisions',

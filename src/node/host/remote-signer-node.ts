@@ -198,14 +198,6 @@ export class RemoteSignerNode {
   }
 
   /**
-   * Like `Cosigner.sign`. The signer uses the seal in its own store and the consortium in its own
-   * configuration.
-   */
-  cosign(epoch: number): Promise<Uint8Array> {
-    return this.#epochs({ type: 'cosign', epoch });
-  }
-
-  /**
    * Returns the bank's 64-byte signature on an epoch's result root, which receipts need. The root comes from
    * the seal in the signer's own store.
    * @throws `SIGNER_REFUSED`

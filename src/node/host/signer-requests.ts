@@ -48,7 +48,6 @@ export const epochRequestCodec = union<{
   succeed: { readonly successor: Uint8Array; readonly epoch: number };
   'catch-up': object;
   history: { readonly epoch: number };
-  cosign: { readonly epoch: number };
   'sign-root': { readonly epoch: number };
   'oprf-evaluate': { readonly claims: Uint8Array[] };
   'oprf-transcript': { readonly keyDigest: Uint8Array };
@@ -67,7 +66,6 @@ export const epochRequestCodec = union<{
   succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
   'catch-up': struct({}),
   history: struct({ epoch: u53 }),
-  cosign: struct({ epoch: u53 }),
   'sign-root': struct({ epoch: u53 }),
   'oprf-evaluate': struct({ claims: claimsCodec }),
   'oprf-transcript': struct({ keyDigest: fixed(32, 'key digest') }),

@@ -3,7 +3,6 @@
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { usageError } from '../../system/errors.js';
 
 /** Returns whether a schema is one for bilateral matching. */
@@ -31,21 +30,11 @@ export function expectMatchingBanks(schema: Schema, banks: number): void {
 }
 
 /**
- * Refuses a post-quantum scheme, which would suggest a protection that the seals of periods lack.
- * @throws `USAGE_INVALID`
- */
-export function expectNoCosigning(scheme: string | null | undefined): void {
-  if (scheme)
-    usageError(`matching cannot use the post-quantum scheme ${scheme}: its seals are not co-signed`);
-}
-
-/**
  * Checks a signed manifest for matching, which a program may have made without the checks of the commands.
  * @throws `USAGE_INVALID`, `SCHEMA_INVALID`
  */
 export function expectMatchingManifest({ schema, banks, body }: Manifest): void {
   expectMatchingBanks(schema, banks.length);
-  expectNoCosigning(schemeOf(banks));
   if (body.roles?.length) usageError('it has roles, but in matching every bank must be able to use the log');
   if (body.proofs) usageError('it requires proofs, but matching has no totals to prove');
 }

@@ -24,8 +24,6 @@ import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
 import { isMatching } from '../matching/terms.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
-import { Cosigner } from '../post-quantum/cosigner.js';
-import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { tlsTransport } from '../transport/tls.js';
@@ -40,13 +38,13 @@ import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields, type NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
-import { configurationsUpTo, openForwarding } from './reconfiguration.js';
+import { openForwarding } from './reconfiguration.js';
 import { RecordsFile } from './records-file.js';
 import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import type { Session } from './session.js';
 import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
-import { postQuantumTopic, rootTopic } from './signature-topics.js';
+import { rootTopic } from './signature-topics.js';
 import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './types.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
@@ -108,7 +106,6 @@ export async function openConnectedBank(
   const { bank, keys, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
   const linksFor = await linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
-  const scheme = await checkedScheme(manifest.banks);
   const collectors: SealSignatureCollector[] = [];
   let periods: NodePeriods | null = null;
   const identity = keys.signer
@@ -149,14 +146,6 @@ export async function openConnectedBank(
       onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
       onFailure: (error) => dependencies.log.alert('error', 'seal not co-signed', errorFields(error)),
     };
-    const cosigner = 'endorse' in identity ? null : new Cosigner(manifest, bank, identity, history);
-    if (scheme) {
-      const genesisId = configurationsUpTo(session.consortium)[0]!.manifest.consortiumId;
-      const sign = (epoch: number) =>
-        node instanceof Node ? cosigner!.sign(epoch, genesisId) : node.cosign(epoch);
-      const topic = postQuantumTopic({ manifest, genesisId }, scheme, config.results, sign);
-      collectors.push(new SealSignatureCollector(topic, host));
-    }
     const signRoot = (epoch: number): Promise<Uint8Array> =>
       'endorse' in identity
         ? (node as RemoteSignerNode).signRoot(epoch)
@@ -296,7 +285,7 @@ export async function openConnectedBank(
         Promise.resolve(periods?.close())
           .finally(() => replication?.close())
           .finally(() => node.close())
-          .finally(() => Promise.all([stopForwarding(), links.stop(), cosigner?.close()])),
+          .finally(() => Promise.all([stopForwarding(), links.stop()])),
     };
   } catch (error) {
     if ('endorse' in identity) await identity.close();

@@ -21,7 +21,6 @@ import { readExport } from '../matching/book-reader.js';
 import { hasMatchingStore } from '../matching/store.js';
 import { expectCanSucceed, expectMatchingManifest, isMatching } from '../matching/terms.js';
 import { readToken } from '../operator/access.js';
-import { checkedScheme } from '../post-quantum/schemes.js';
 import { expectBaseStore } from '../storage/base-store.js';
 import { loadSqlite } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
@@ -98,7 +97,6 @@ export async function inspectNode(
   await checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   checkRecords(checked, consortium, options);
-  if (consortium) await checked.check('manifest', () => checkedScheme(consortium.manifest.banks));
   const keyring =
     bank && keys && successors
       ? new Keyring({ bank, keys, successors }, suite, terminal, options.password)

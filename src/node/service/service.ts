@@ -24,7 +24,6 @@ import { expectCanSucceed, isMatching } from '../matching/terms.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
-import { checkedScheme } from '../post-quantum/schemes.js';
 import { isMarkedDamaged } from '../storage/base-store.js';
 import { diskFailureOf } from '../storage/sqlite.js';
 import { basesPath, type LogState } from '../storage/store.js';
@@ -404,7 +403,6 @@ export class NodeService {
     for (const { id } of consortium.manifest.banks)
       if (id !== bank && !this.setup.transport && !Object.hasOwn(peers, id))
         usageError(`${checked.file}: peers has no address of ${id}`);
-    await checkedScheme(consortium.manifest.banks);
     if (!keys.signer) {
       expectProver({ ...this.setup.proving, manifest: consortium.manifest });
       (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);

@@ -17,7 +17,7 @@ export interface SignatureSet {
   save(): void;
 }
 
-/** A kind of signature that executors add after the seal: on the result root, or post-quantum. */
+/** A kind of signature that executors add after the seal. */
 export interface SignatureTopic {
   /** The channel that carries its messages. */
   readonly channel: Channel;

@@ -7,10 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { dkgOf, keySharingOf } from '../../protocol/config/manifest-proposal.js';
-import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -63,7 +61,6 @@ interface Exchange {
 export interface AgreedSettings {
   readonly agreed: ProposedTerms;
   readonly settings: Settings;
-  readonly scheme: PostQuantumScheme | undefined;
   /** The manifest in force, if the banks make its successor. */
   readonly inForce?: Manifest;
   /** Returns why a bank's published keys are not accepted, or null. */
@@ -72,7 +69,7 @@ export interface AgreedSettings {
 
 /** Runs the three rounds and returns the manifest. After an interruption it continues from the files that the bank has already written. */
 export async function runSetupExchange(
-  { agreed: { oprf, ...agreed }, settings, scheme, inForce, keysProblem }: AgreedSettings,
+  { agreed: { oprf, ...agreed }, settings, inForce, keysProblem }: AgreedSettings,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
@@ -90,7 +87,6 @@ export async function runSetupExchange(
   );
   const own = {
     ...keys,
-    ...(scheme && { postQuantum: earlier?.postQuantum ?? postQuantumKey(keys, secrets, scheme) }),
     ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare) }),
   };
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }, file) => {

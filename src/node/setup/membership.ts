@@ -37,7 +37,7 @@ export function successorTerms(
   inForce: Manifest,
   change: MembershipChange,
   fingerprint?: string,
-): { readonly ids: readonly string[] } & Omit<AgreedSettings, 'scheme'> {
+): { readonly ids: readonly string[] } & AgreedSettings {
   const { name, schema, parameters, proofs, oprf } = inForce.body;
   const before = inForce.banks.map(({ id }) => id);
   const ids = change.type === 'add' ? [...before, change.bank] : before.filter((id) => id !== change.bank);

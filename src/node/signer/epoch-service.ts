@@ -6,7 +6,6 @@ import type { Claims } from '../../data/base/claims.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { baseParts } from '../host/base-copy.js';
@@ -15,7 +14,6 @@ import { signerError } from '../host/signer.js';
 import { epochRequestCodec, type SignerSealedOutput } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import { expectOprf } from '../oprf/host.js';
-import { Cosigner } from '../post-quantum/cosigner.js';
 import { isMarkedDamaged } from '../storage/base-store.js';
 import { decodeClaims } from '../storage/claims-segments.js';
 import { basesPath } from '../storage/store.js';
@@ -41,11 +39,6 @@ export interface EpochServiceOptions {
    * successor can name any keys.
    */
   readonly successors?: readonly Manifest[];
-  /**
-   * The consortium's first manifest, whose id every post-quantum co-signature names. By default the signer's own manifest. Required
-   * if the manifest has post-quantum keys and `chain` shows that it succeeds another.
-   */
-  readonly firstManifest?: Manifest;
 }
 
 /** The outputs that request work. The signer does that work itself, so the host does not see them. */
@@ -73,22 +66,12 @@ const forHost = ({ outcome, ...sealed }: SealedOutput): SignerSealedOutput => ({
  */
 export function epochService({
   successors = [],
-  firstManifest,
   rules,
   ...options
 }: EpochServiceOptions = {}): SignerService {
   return {
     name: 'epochs',
     async open(context) {
-      const isSuccessor = (options.chain?.epoch ?? 0) > 0;
-      if (isSuccessor && !firstManifest && schemeOf(context.manifest.banks))
-        throw signerError(
-          { code: 'SIGNER_OPTION', option: 'firstManifest' },
-          'this manifest succeeds another and has post-quantum keys: co-signatures need `firstManifest`',
-        );
-      // The host never supplies this id: a co-signature under another one would pass the seal off as that of
-      // another consortium of the same banks.
-      const firstId = (firstManifest ?? context.manifest).consortiumId;
       if (rules) expectRules(context.manifest.schema, rules);
       const keptRoots: Uint8Array[] = [];
       const onSealed = (sealed: SealedOutput): void => {
@@ -126,9 +109,6 @@ export function epochService({
         throw signerError({ code: 'SIGNER_REFUSED', what: 'claims' }, 'the claims fit no base of the signer');
       };
       let latest: Promise<SignerSealedOutput> | null = null;
-      const cosigner = new Cosigner(context.manifest, context.bank, context.secrets, (epoch) =>
-        node.history(epoch),
-      );
       const call = async (bytes: Uint8Array): Promise<unknown> => {
         const request = decode(epochRequestCodec, bytes);
         switch (request.type) {
@@ -148,8 +128,6 @@ export function epochService({
             return node.history(request.epoch);
           case 'sign-root':
             return signStoredRoot(node, context, request.epoch);
-          case 'cosign':
-            return cosigner.sign(request.epoch, firstId);
           case 'oprf-evaluate':
             return expectOprf(node.oprf).evaluate(claimsIn(request.claims));
           case 'oprf-transcript':
@@ -185,7 +163,7 @@ export function epochService({
         position: () => node.position,
         ...(node.oprf && { granted: () => node.granted }),
         settled: () => node.settled(),
-        close: () => node.close().finally(() => cosigner.close()),
+        close: () => node.close(),
       };
     },
   };

@@ -2,7 +2,6 @@
 // declarations depend on platform-specific types.
 import * as v from 'valibot';
 import { fromHex } from '../../crypto/encoding/bytes.js';
-import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
 
 /** A schema that decodes exactly `bytes` bytes from lower-case hexadecimal. */
 export const hex = (bytes: number) =>
@@ -30,20 +29,6 @@ export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
 
 /** Returns the schemas of the `format` and `version` members that every document starts with. */
 export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
-
-/** A schema for a bank's optional post-quantum key. */
-export const postQuantumShape = v.optional(
-  v.variant(
-    'scheme',
-    POST_QUANTUM_NAMES.map((name) =>
-      v.strictObject({
-        scheme: v.literal(name),
-        key: hex(POST_QUANTUM_SIZES[name].key),
-        crossSignature: hex(POST_QUANTUM_SIZES[name].signature),
-      }),
-    ),
-  ),
-);
 
 /** A schema that decodes from 1 to the given number of bytes from lower-case hexadecimal. */
 export const hexUpTo = (most: number) =>

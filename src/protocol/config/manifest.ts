@@ -38,7 +38,6 @@ import {
   type VoteRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
-import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
 import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
@@ -83,8 +82,6 @@ export interface BankEntry extends BankPublicKeys {
   readonly genesisCommitment: Uint8Array;
   /** @internal The share itself, 32 bytes. It is revealed once all commitments are fixed. */
   readonly genesisShare: Uint8Array;
-  /** The bank's key for co-signing seals. Either all banks have one or none has. */
-  readonly postQuantum?: PostQuantumKey | undefined;
 }
 
 /** The signed contents of a manifest. */
@@ -133,7 +130,7 @@ function optional<T>(item: Codec<T>): Codec<T | undefined> {
   };
 }
 
-const bankCodec: Codec<BankEntry> = struct<Required<BankEntry>>({
+const bankCodec = struct<BankEntry>({
   id: text(64, 'bank id'),
   bls: fixed(48, 'bls'),
   possession: fixed(96, 'possession'),
@@ -142,8 +139,7 @@ const bankCodec: Codec<BankEntry> = struct<Required<BankEntry>>({
   x25519: fixed(32, 'x25519'),
   genesisCommitment: fixed(32, 'genesis commitment'),
   genesisShare: fixed(32, 'genesis share'),
-  postQuantum: optional(postQuantumKeyCodec),
-}) as Codec<BankEntry>;
+});
 
 const bodyCodec = struct<Required<SignedBody>>({
   protocol: u16,
@@ -271,7 +267,6 @@ export class Manifest {
     const fault =
       parameterFault(body.parameters) ??
       proofTermsFault(body) ??
-      postQuantumFault(body.banks) ??
       profileFault(profileOf(body), body.faults) ??
       oprfTermsFault(body.oprf, body.faults);
     if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });

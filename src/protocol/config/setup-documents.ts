@@ -7,7 +7,7 @@ import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
 import { OFFER_LENGTH, predecessorCodec } from '../oprf/dkg/offer.js';
-import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
+import { header, hex, hexUpTo } from './document-shapes.js';
 import { MAX_BANKS } from './manifest.js';
 import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
 import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
@@ -53,7 +53,6 @@ const bank = {
   vrf: hex(32),
   x25519: hex(32),
   genesisCommitment: hex(32),
-  postQuantum: postQuantumShape,
   keyOffer: v.optional(hex(OFFER_LENGTH)),
 };
 
@@ -168,10 +167,7 @@ export function signatureDocument(signature: ManifestSignature): object {
 /** Copies an object, with its byte arrays in hexadecimal. */
 export const inHex = (value: object): object =>
   Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [
-      name,
-      part instanceof Uint8Array ? toHex(part) : name === 'postQuantum' && part ? inHex(part) : part,
-    ]),
+    Object.entries(value).map(([name, part]) => [name, part instanceof Uint8Array ? toHex(part) : part]),
   );
 
 /**

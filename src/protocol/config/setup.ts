@@ -36,7 +36,6 @@ import {
   proposalDigest,
 } from './manifest-proposal.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
-import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
 import { defaultProfile, oprfLimitsFor, profileError, profileFault } from './profile.js';
 import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
@@ -50,8 +49,6 @@ import { expectTolerance } from './quorum.js';
 export type SetupError =
   /** The proof terms are invalid. */
   | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
-  /** Only some banks have a post-quantum key, or the keys use different schemes, or two are equal. */
-  | { readonly code: 'SETUP_POST_QUANTUM_INVALID'; readonly reason: string }
   /** The key `what` is invalid. `cause` names the defect. */
   | {
       readonly code: 'SETUP_KEY_INVALID';
@@ -163,12 +160,6 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
   expectTolerance(banks.length, rest.faults);
   const reason = proofTermsFault({ ...rest, banks, dryRun: false });
   if (reason) setupError({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
-  const postQuantumProblem = postQuantumFault(banks);
-  if (postQuantumProblem)
-    setupError(
-      { code: 'SETUP_POST_QUANTUM_INVALID', reason: postQuantumProblem },
-      `proposal refused: ${postQuantumProblem}`,
-    );
   for (const bank of banks) expectValidKeys(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   const proposal = {
@@ -180,19 +171,16 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
         banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
       })),
     }),
-    banks: sorted.map(
-      ({ id, bls, possession, identity, vrf, x25519, genesisCommitment, postQuantum, keyOffer }) => ({
-        id,
-        bls,
-        possession,
-        identity,
-        vrf,
-        x25519,
-        genesisCommitment,
-        ...(postQuantum && { postQuantum }),
-        ...(keyOffer && { keyOffer }),
-      }),
-    ),
+    banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment, keyOffer }) => ({
+      id,
+      bls,
+      possession,
+      identity,
+      vrf,
+      x25519,
+      genesisCommitment,
+      ...(keyOffer && { keyOffer }),
+    })),
   };
   dkgOf(proposal);
   return proposal;
@@ -277,8 +265,6 @@ export function revealShare(
   for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
     if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
       changed(`the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`);
-  if (!isSameKey(entry.postQuantum, keys.postQuantum))
-    changed(`the proposal and the public-key file of ${keys.id} differ in "postQuantum"`);
   // This also catches a proposal from which the offer was removed to make the consortium `shared`.
   if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
     changed(`the proposal and the public-key file of ${keys.id} differ in "keyOffer"`);

@@ -5,19 +5,11 @@
 
 import * as v from 'valibot';
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
-import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
-import { header, hex, hexUpTo, postQuantumShape } from '../config/document-shapes.js';
+import { header, hex, hexUpTo } from '../config/document-shapes.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from '../config/manifest.js';
-import {
-  isSameKey,
-  type PostQuantumKey,
-  postQuantumKey,
-  postQuantumKeyCodec,
-} from '../config/post-quantum-keys.js';
 import { proposeManifest } from '../config/setup.js';
 import { Dkg, type DkgResult } from '../oprf/dkg/dkg.js';
 import { dkgError, MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
@@ -44,8 +36,6 @@ export interface RotationRequest extends BankPublicKeys {
   readonly id: string;
   /** The old identity key's Ed25519 signature over the fingerprint, or null if that key is lost. */
   readonly endorsement: Uint8Array | null;
-  /** The new post-quantum key, if seals are co-signed. */
-  readonly postQuantum?: PostQuantumKey | undefined;
   /** True to replace the OPRF key too, instead of resharing it. */
   readonly newKey?: boolean | undefined;
 }
@@ -71,7 +61,6 @@ export const ROTATION_SHAPES = {
     identity: hex(32),
     vrf: hex(32),
     x25519: hex(32),
-    postQuantum: postQuantumShape,
     endorsement: v.nullable(hex(64)),
     newKey: v.optional(v.boolean()),
   }),
@@ -101,7 +90,6 @@ const fingerprintOf = (request: RotationRequest): Uint8Array =>
     request.predecessor,
     utf8(request.id),
     ...KEYS.map((key) => request[key]),
-    ...(request.postQuantum ? [encode(postQuantumKeyCodec, request.postQuantum)] : []),
     ...(request.newKey ? [utf8('new key')] : []),
   );
 
@@ -115,14 +103,12 @@ export function rotationRequest(
   next: BankSecrets,
   old: BankSecrets | null,
   suite: Suite,
-  scheme: PostQuantumScheme | null = null,
   newKey = false,
 ): RotationRequest {
-  const owner = { id, ...publicKeys(suite.bls, next) };
   const request = {
     predecessor: inForce.consortiumId,
-    ...owner,
-    ...(scheme && { postQuantum: postQuantumKey(owner, next, scheme) }),
+    id,
+    ...publicKeys(suite.bls, next),
     ...(newKey && { newKey }),
     endorsement: null,
   };
@@ -162,7 +148,7 @@ export class KeyRotation {
       this.banks = inForce.banks;
       return;
     }
-    const { id, endorsement, bls, possession, identity, vrf, x25519, postQuantum } = request;
+    const { id, endorsement, bls, possession, identity, vrf, x25519 } = request;
     const old =
       inForce.banks[inForce.indexOf(id)] ?? refuse('ROTATION_BANK_UNKNOWN', id, `no bank is called ${id}`);
     this.fingerprint = fingerprintOf(request);
@@ -171,12 +157,8 @@ export class KeyRotation {
     for (const key of KEYS)
       if (equalBytes(old[key], request[key]))
         refuse('ROTATION_KEY_NOT_NEW', id, `the key "${key}" of ${id} is not new`);
-    if (old.postQuantum && (!postQuantum || isSameKey(old.postQuantum, postQuantum)))
-      refuse('ROTATION_KEY_NOT_NEW', id, `the post-quantum key of ${id} is not new`);
     this.banks = inForce.banks.map((bank) =>
-      bank === old
-        ? { ...old, bls, possession, identity, vrf, x25519, ...(postQuantum && { postQuantum }) }
-        : bank,
+      bank === old ? { ...old, bls, possession, identity, vrf, x25519 } : bank,
     );
     // This only checks the new keys. The successor keeps the profile and the OPRF limits of the manifest in force.
     proposeManifest({ ...inForce.body, banks: this.banks, profile: 'shared', oprf: undefined }, suite.bls);

@@ -10,7 +10,6 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import { Manifest } from '../config/manifest.js';
 import type { Profile } from '../config/parameters.js';
-import { schemeOf } from '../config/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../config/proof-terms.js';
 import { evidenceName } from '../evidence/format.js';
 import { agreedValue, draftDigest } from '../proposal/draft.js';
@@ -80,8 +79,6 @@ export interface ManifestDocument {
    * the `shared` profile.
    */
   readonly guessing?: Readonly<Record<string, number | string>>;
-  /** The post-quantum scheme with which executors co-sign seals, if they do. The keys are in `canonical`. */
-  readonly postQuantum?: string;
   /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -145,7 +142,6 @@ export interface SealDocument {
  * @stable
  */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
-  const postQuantum = schemeOf(manifest.banks);
   const { oprf } = manifest;
   return {
     format: 'concordat-manifest',
@@ -173,7 +169,6 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
         publicKey: toHex(oprf.commitments[0]!),
       },
     }),
-    ...(postQuantum && { postQuantum }),
     ...(manifest.body.roles && {
       roles: Object.fromEntries(
         manifest.body.roles.map(({ name, banks }) => [name, banks.map((bank) => manifest.banks[bank]!.id)]),

@@ -2,6 +2,5 @@
 export { manifestInForce } from '../reconfiguration/document.js';
 export { defaultSuite } from '../signing/suite.js';
 export { checkSeal } from './check-seal.js';
-export { checkCosignaturesWith } from './cosignatures.js';
 export { checkPartitionSeals, checkPartitions, partitionsSummary } from './partitions.js';
 export { checkReceipt } from './receipts/check-receipt.js';

@@ -4,7 +4,7 @@
  * own.
  *
  * This file defines seals and verifies their signatures; check-seal.ts adds their evidence. The rest of the folder chains them, stores them as JSON, combines
- * partitions, adds post-quantum co-signatures, and proves single rows under a seal (`receipts/`).
+ * partitions, and proves single rows under a seal (`receipts/`).
  */
 
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';

@@ -25,12 +25,10 @@ export interface VerifyOptions {
   readonly reconfigurations?: readonly unknown[];
 }
 
-/** The manifests against which a document is verified. */
-export interface Manifests {
+/** The manifest and the suite with which a document is verified. */
+interface Verifier {
   readonly suite: SignatureSuite;
-  /** The manifest that the caller gave. */
-  readonly trusted: Manifest;
-  /** The manifest of the document's epoch: `trusted` itself, or a successor. */
+  /** The manifest of the document's epoch: the one that the caller gave, or a successor. */
   readonly inForce: Manifest;
 }
 
@@ -49,16 +47,16 @@ export async function manifestsFor(
   manifest: unknown,
   document: unknown,
   options: VerifyOptions,
-): Promise<Manifests> {
+): Promise<Verifier> {
   const { reconfigurations = [], ...others } = expectObject(options, 'options');
   // A misspelt option would leave retired keys in force.
   if (Object.keys(others).length > 0) wrongType('options', 'an object with only `reconfigurations`');
   const documents = expectList(reconfigurations, 'reconfigurations');
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);
-  if (documents.length === 0) return { suite, trusted, inForce: trusted };
+  if (documents.length === 0) return { suite, inForce: trusted };
   const full = await loadFullVerifier();
   const { epoch } = (document ?? {}) as { epoch?: unknown };
   const inForce = full.manifestInForce(trusted, documents, typeof epoch === 'number' ? epoch : 0, full.suite);
-  return { suite, trusted, inForce };
+  return { suite, inForce };
 }

@@ -1,11 +1,8 @@
 // The functions of `concordat/verify` other than `verifySeal`, which has its own file because the root entry exports it too.
-import { expectList, expectObject } from '../../crypto/encoding/argument.js';
-import type { PostQuantumImplementation } from '../../crypto/keys/post-quantum.js';
-import type { VerifiedCosignatures } from './cosignatures.js';
+import { expectList } from '../../crypto/encoding/argument.js';
 import { readManifest } from './documents.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';
-import type { VerifiedSeal } from './seal.js';
 import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.js';
 
 /**
@@ -13,7 +10,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * (RFC 9162) in COSE Receipts (RFC 9942) that f + 1 banks signed, so the seal itself is not needed.
  *
  * A valid receipt may say that its key is absent or undecided, and may be of any epoch. Check `key`, `epoch`, `claim.state` and
- * `dryRun` yourself. An undecided key is identified by only 64 bits. Receipts have no post-quantum signatures.
+ * `dryRun` yourself. An undecided key is identified by only 64 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
  * @param receipt the parsed JSON that `concordat receipt` wrote
@@ -47,36 +44,6 @@ export async function verifyReceipt(
 }
 
 /**
- * Verifies a seal like `verifySeal`, and also that f + 1 executors co-signed it with the post-quantum scheme of the manifest
- * (FIPS 204 or FIPS 205). The co-signatures cover the epoch, the result root and the totals, and not the signers or the evidence.
- *
- * Reconfigurations have only classical signatures. With `reconfigurations`, the given manifest must therefore be the consortium's
- * first, and only the post-quantum keys in it count.
- *
- * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
- * @param seal the parsed JSON of `seal.json`
- * @param options `cosignatures` is the parsed JSON of `EPOCH.cosignatures.json`. `scheme` is `ml_dsa65` or `slh_dsa_sha2_128s` of
- * the optional package `@noble/post-quantum`, whichever the manifest names in `postQuantum`.
- * @throws a `ConcordatError` with a code: `COSIGNATURES_MISMATCH`, `COSIGNATURE_INVALID`, `COSIGNATURES_TOO_FEW`,
- * `CROSS_SIGNATURE_INVALID`, or a code of `verifySeal`
- *
- * @category Seals
- * @experimental
- */
-export async function verifyCosignedSeal(
-  manifest: unknown,
-  seal: unknown,
-  options: VerifyOptions & { readonly cosignatures: unknown; readonly scheme: PostQuantumImplementation },
-): Promise<VerifiedSeal & { readonly cosignatures: VerifiedCosignatures }> {
-  const { cosignatures, scheme, ...others } = expectObject(options, 'options');
-  const { verifySealDocument } = await import('./seal-verifier.js');
-  const checked = await verifySealDocument(manifest, seal, others);
-  const { checkCosignaturesWith } = await loadFullVerifier();
-  const cosigned = { manifest: checked.inForce, trusted: checked.trusted, seal: checked.seal };
-  return { ...checked.verified, cosignatures: checkCosignaturesWith(cosigned, cosignatures, scheme) };
-}
-
-/**
  * Verifies the seals of all partitions of a table, and combines them into one document, a seal over seals. It trusts the first
  * manifest; {@link verifyPartitions} verifies the result against a manifest that you trust.
  *
@@ -101,7 +68,7 @@ export async function sealOverSeals(
 /**
  * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch, so that each key is
  * covered exactly once. It does not show that the same banks are inputs of all partitions, or that a bank read them all from one
- * state of its dataset. Only classical signatures are verified.
+ * state of its dataset.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document the parsed JSON of a result of {@link sealOverSeals}

@@ -8,8 +8,7 @@ import type { VerifyOptions } from './verifier.js';
  *
  * The manifest must come from a source that you trust, because anybody can create a consortium with the same names. Check
  * `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that, compare its `parent` with the
- * `next` of the previous one. Only classical signatures are verified here. `verifyCosignedSeal` of `concordat/verify` also
- * verifies post-quantum ones.
+ * `next` of the previous one.
  *
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
@@ -45,5 +44,5 @@ export async function verifySeal(
 ): Promise<VerifiedSeal> {
   // The cryptography is loaded on first use, which keeps `import 'concordat'` fast.
   const { verifySealDocument } = await import('./seal-verifier.js');
-  return (await verifySealDocument(manifest, seal, options)).verified;
+  return verifySealDocument(manifest, seal, options);
 }

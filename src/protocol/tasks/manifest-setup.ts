@@ -87,7 +87,7 @@ export interface ManifestSetupOptions {
  * for the first order of leaders. Under the `private` profile they also generate the shared OPRF key.
  *
  * The documents are public, but the caller must make sure that the `keys` come from the banks that they name.
- * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics or post-quantum keys, use
+ * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics, use
  * `concordat node init`.
  *
  * @example

@@ -3,7 +3,6 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { isTable } from '../../data/schema/schema.js';
 import type { ManifestProposal } from '../../protocol/config/manifest-proposal.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
-import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
 import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
@@ -26,7 +25,6 @@ export function consortiumLines(
   }: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
-  const scheme = schemeOf(banks);
   const purpose = schema.matching === undefined ? '' : ' for bilateral matching';
   const table =
     isTable(schema) || purpose
@@ -41,7 +39,6 @@ export function consortiumLines(
     ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
     ...label('Schema', table, paint),
     ...label('Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', '), paint),
-    ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
     ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })]).flatMap(
       ([name, text]) => label(name, text, paint),
     ),

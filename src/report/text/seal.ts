@@ -98,13 +98,11 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
  * Formats a verified seal for the terminal.
  * @param history the id of the genesis manifest and the first epoch of each successor; null if the chain of
  * manifests was not followed
- * @param signatures a description of the classical and post-quantum signatures, if the manifest has both
  */
 export function sealLines(
   manifest: Manifest,
   seal: VerifiedSeal,
   history: { genesis: string; reconfigurations: number[] } | null,
-  signatures: string | undefined,
   paint: Paint,
 ): string[] {
   const evidence = seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`);
@@ -119,7 +117,6 @@ export function sealLines(
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
     ...overrideFacts(seal),
-    ['Signatures', signatures],
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
     ...(manifest.proofs ? PROOF_TRUST_ASSUMPTIONS : []).map((text): [string, string] => ['Trusts', text]),

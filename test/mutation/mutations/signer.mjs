@@ -206,26 +206,6 @@ export const signer = [
     alarm: /^authority:/,
   },
   {
-    name: 'signer-takes-consortium-from-host',
-    fault: 'co-signs under the consortium id that its host names',
-    guarantee: 'a seal is valid in another consortium of the same banks',
-    edits: [
-      {
-        file: 'node/host/signer-requests.ts',
-        find: 'cosign: struct({ epoch: u53 })',
-        replace: "cosign: struct({ epoch: u53, founding: fixed(32, 'id') })",
-      },
-      {
-        file: 'node/signer/epoch-service.ts',
-        find: 'request.epoch, firstId',
-        replace: 'request.epoch, request.founding',
-      },
-    ],
-    campaign: 'signer',
-    attack: 'a co-signature for another consortium',
-    alarm: /^authority: the host chose the consortium/,
-  },
-  {
     name: 'signer-survives-token',
     fault: 'continues after its token has failed',
     guarantee: 'the state machine continues from a half-completed step',

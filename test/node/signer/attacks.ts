@@ -1,13 +1,9 @@
 import { ok, deepStrictEqual as same } from 'node:assert';
-import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
-import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { epochService } from '../../../src/node/signer/epoch-service.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { ballotStatement, certifiedBallot } from '../../../src/protocol/consensus/certificate.js';
-import { cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
 import { consortium, sampleDataset } from '../../protocol/fixtures/network.js';
@@ -275,42 +271,6 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
       'authority: the host chose a successor',
     );
     same((await world.hosts[0]!.signReconfiguration(agreed!, 1)).bank, 0);
-  },
-
-  async 'a co-signature for another consortium'() {
-    const postQuantum = await loadPostQuantum('ml-dsa-65');
-    const cosigning = await consortium(4, 1, { postQuantum });
-    const { manifest } = cosigning;
-    const other = fixture.manifest;
-    await inWorld(cosigning, async (world) => {
-      await world.openAll();
-      const { seal } = (await world.epoch())[0]!;
-      const isFor = ({ consortiumId }: typeof manifest, signature: unknown): boolean =>
-        signature instanceof Uint8Array &&
-        postQuantum.verify(
-          manifest.banks[0]!.postQuantum!.key,
-          cosignedDigest({ manifest, seal, genesisId: consortiumId }),
-          signature,
-        );
-      // The host names the id that it wants signed: as a member of the request, and as bytes after it.
-      const codec = epochRequestCodec;
-      const request = { type: 'cosign', epoch: 0, founding: other.consortiumId } as const;
-      for (const extra of [[], [other.consortiumId]]) {
-        const answer = await world.signers[0]!.call(
-          'epochs',
-          joinBytes([encode(codec, request), ...extra]),
-        ).catch(() => null);
-        ok(!isFor(other, answer), 'authority: the host chose the consortium');
-      }
-      ok(isFor(manifest, await world.hosts[0]!.cosign(0)));
-
-      // Only the signer's operator can name another first manifest, and under a successor has to.
-      await world.open(0, { services: [epochService({ firstManifest: other })] });
-      await world.run(100);
-      ok(isFor(other, await world.hosts[0]!.cosign(0)));
-      const chain = { ...genesisChain(manifest), epoch: 5 };
-      same(await endOf(world.open(0, { services: [epochService({ chain })] })), 'SIGNER_OPTION');
-    });
   },
 
   async 'a token that fails'(world) {

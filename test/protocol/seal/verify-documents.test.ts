@@ -1,9 +1,6 @@
-import { ml_dsa44, ml_dsa65 } from '@noble/post-quantum/ml-dsa.js';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
 import * as root from '../../../src/index.js';
-import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import {
@@ -14,14 +11,13 @@ import {
   encodeReconfiguration,
   reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
-import { cosignaturesDocument, cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import * as verify from '../../../src/verify.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 import { issuerOf, onDemandCases, ordinaryCases } from './audit-cases.js';
 
-const { verifyCosignedSeal, verifyReceipt, verifySeal } = verify;
+const { verifyReceipt, verifySeal } = verify;
 const refused = (error: { code: string }) => ({ refused: error.code });
 
 it('the root entry has the same verifySeal', () => {
@@ -37,11 +33,9 @@ it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
   },
 );
 
-const postQuantum = await loadPostQuantum('ml-dsa-65');
-
 /** Runs two epochs under a new manifest, which takes over from the first epoch of `previous`. */
 async function configuration(name: string, previous?: Configuration): Promise<Configuration> {
-  const fixture = await consortium(4, 1, { name, postQuantum, parameters: { statistics: 'none' } });
+  const fixture = await consortium(4, 1, { name, parameters: { statistics: 'none' } });
   const { manifest, suite } = fixture;
   const reconfiguration = previous && reconfigurationTo(fixture, previous, [0, 1, 2]);
   const chain = previous
@@ -152,62 +146,6 @@ describe('with reconfigurations', () => {
     const misspelt = { successors: options.reconfigurations } as never;
     await expect(verifySeal(genesis, sealOf(first, 1), misspelt)).rejects.toMatchObject({
       code: 'ARGUMENT_WRONG_TYPE',
-    });
-  });
-});
-
-describe('a co-signed seal', () => {
-  function cosignaturesOf({ fixture, seals }: Configuration, banks: number[]): object {
-    const cosigned = {
-      manifest: fixture.manifest,
-      seal: seals[0]!,
-      genesisId: first.fixture.manifest.consortiumId,
-    };
-    const signatures = banks.map((bank) => {
-      const { secretKey } = postQuantum.keygen(postQuantumSeed(fixture.secrets[bank]!, postQuantum.name));
-      return [bank, postQuantum.sign(secretKey, cosignedDigest(cosigned))] as const;
-    });
-    return cosignaturesDocument(cosigned, new Map(signatures));
-  }
-  const options = { cosignatures: cosignaturesOf(first, [0, 2]), scheme: ml_dsa65 };
-
-  it('verifies with f + 1 co-signatures, also after a reconfiguration', async () => {
-    const cosignatures = { scheme: 'ml-dsa-65', signers: ['bank-0', 'bank-2'], wanted: 2 };
-    expect(await verifyCosignedSeal(genesis, sealOf(first), options)).toMatchObject({
-      epoch: 0,
-      cosignatures,
-    });
-    const later = {
-      ...options,
-      cosignatures: cosignaturesOf(second, [0, 2]),
-      reconfigurations: [second.reconfiguration],
-    };
-    expect(await verifyCosignedSeal(genesis, sealOf(second), later)).toMatchObject({
-      epoch: 1,
-      cosignatures,
-    });
-  });
-
-  it.each([
-    ['f co-signatures', { cosignatures: cosignaturesOf(first, [0]) }, 'COSIGNATURES_TOO_FEW'],
-    [
-      'those of another seal',
-      { cosignatures: { ...cosignaturesOf(second, [0, 2]), epoch: 0 } },
-      'COSIGNATURE_INVALID',
-    ],
-    ['none', { cosignatures: undefined }, 'COSIGNATURES_MISMATCH'],
-    ['another scheme', { scheme: ml_dsa44 }, 'ARGUMENT_WRONG_TYPE'],
-  ])('is refused with %s', async (_, change, code) => {
-    await expect(verifyCosignedSeal(genesis, sealOf(first), { ...options, ...change })).rejects.toMatchObject(
-      { code },
-    );
-  });
-
-  it('is refused if its classical signature is invalid', async () => {
-    const [seal, other] = first.seals;
-    const forged = sealDocument(first.fixture.manifest, { ...seal!, signature: other!.signature });
-    await expect(verifyCosignedSeal(genesis, forged, options)).rejects.toMatchObject({
-      code: 'SEAL_RESULT_INVALID',
     });
   });
 });
