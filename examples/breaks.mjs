@@ -1,24 +1,17 @@
-// Four banks run ten epochs while the teams of three of them resolve 40 breaks. One promise is broken, and
-// one override is reversed.
+// Four banks run ten epochs while the teams of three of them resolve 40 breaks. Two people sign each
+// resolution, the bank corrects its record, and the next epoch seals the correction. One promise is broken.
 //
 //   node examples/breaks.mjs [FOLDER]
 //   npx concordat breaks verify --config FOLDER/north/node.json
 //
 // This is a dry run, so one process has all keys. Each bank's folder ends up as `concordat node` and
 // `concordat breaks` would leave it.
-import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Dataset, defineSchema } from 'concordat';
 import { openLedger } from 'concordat/node';
-import {
-  Bank,
-  loadSuite,
-  manifestDocument,
-  nextOverrideSet,
-  reconcileOutcome,
-  signOverrideSet,
-} from 'concordat/protocol';
+import { Bank, loadSuite, manifestDocument, reconcileOutcome } from 'concordat/protocol';
 import { createTestConsortium } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
@@ -117,11 +110,7 @@ const [north, south, east] = banks;
 async function runEpoch() {
   const queue = banks.map((bank) => [
     bank,
-    {
-      type: 'start',
-      dataset: Dataset.fromObjects(schema, bank.records),
-      overrideSets: bank.ledger.offered(console.error),
-    },
+    { type: 'start', dataset: Dataset.fromObjects(schema, bank.records) },
   ]);
   for (const [bank, input] of queue) {
     const { send, output } = bank.core.step(input);
@@ -143,7 +132,7 @@ async function runEpoch() {
 
 const breakOf = ({ ledger }, i) => ledger.breaks().find(({ key }) => key === correctPayment(i).payment);
 
-/** Resolves the break of payment `i` with two people's signatures, and corrects the bank's record. */
+/** Resolves the break of payment `i` with two people's signatures. This changes no data. */
 function resolveBreak(bank, i, reason) {
   const [maker, checker] = bank.team;
   const { id } = breakOf(bank, i);
@@ -151,6 +140,10 @@ function resolveBreak(bank, i, reason) {
   act(checker, { type: 'assign', owner: maker.entry.name });
   act(maker, { type: 'propose', reason, comment: 'Checked against the payment order' });
   act(checker, { type: 'approve' });
+}
+
+/** Corrects payment `i` in the bank's books. The next epoch seals it, which clears the break. */
+function correctRecord(bank, i) {
   bank.records[i] = correctPayment(i);
 }
 
@@ -158,19 +151,6 @@ function resolveBreak(bank, i, reason) {
 function promise(bank, i, due) {
   const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.signer);
   for (const { ledger } of banks) ledger.adopt(readFileSync(file, 'utf8'));
-}
-
-/** Has these banks sign the next version of the override set and offer it in the next epoch. */
-function changeOverrides(signers, change) {
-  const last = north.ledger.lastOverrideSet();
-  let overrideSet = nextOverrideSet(manifest, last, {
-    ...change,
-    until: north.ledger.epoch + 2,
-    salt: randomBytes(32),
-  });
-  for (const { index, signer } of signers)
-    overrideSet = signOverrideSet(manifest, last, overrideSet, index, signer);
-  for (const { ledger } of signers) ledger.offer(overrideSet);
 }
 
 for (let epoch = 0; epoch < 10; epoch++) {
@@ -187,18 +167,16 @@ for (let epoch = 0; epoch < 10; epoch++) {
       promise(bank, bank === east ? 38 : 6 + bank.index, 3);
     }
     for (const i of [0, 3].map((n) => 6 * epoch + n + bank.index))
-      if (i < 39) resolveBreak(bank, i, 'keying-error');
+      if (i < 39) {
+        resolveBreak(bank, i, 'keying-error');
+        correctRecord(bank, i);
+      }
   }
-  if (epoch === 1)
-    changeOverrides([north, south], {
-      add: [{ cells: ['P-139', '931.00', null], exists: true, reason: 'per-contract' }],
-    });
-  if (epoch === 5) changeOverrides([south, east], { reverse: [1] });
-  if (epoch === 8) for (const bank of [north, south]) resolveBreak(bank, 39, 'per-contract');
+  // No rule decides P-139, so the result has no amount for it until north and south correct their records.
+  if (epoch === 7) for (const bank of [north, south]) resolveBreak(bank, 39, 'per-contract');
+  if (epoch === 8) for (const bank of [north, south]) correctRecord(bank, 39);
 }
 
 for (const { bank, due, verdict, why } of north.ledger.promises())
   console.log(`${bank} promised for epoch ${due}: ${verdict}; ${why}`);
-for (const { epoch, text } of north.ledger.verify().overrides)
-  console.log(`overrides in epoch ${epoch}: ${text}`);
 console.log(`to verify all of this: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);

@@ -25,7 +25,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/matching/processes.test.ts',
   'test/node/matching/open-bank.test.ts',
   'test/sim/adversaries/amplification.test.ts',
-  'test/protocol/proposal/overrides.test.ts',
   'test/protocol/proposal/inclusion-request-size.test.ts',
   'test/model/linear.test.ts',
   'test/model/period.test.ts',

@@ -95,7 +95,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/partitions.js'),
   },
   breaks: {
-    summary: 'List, assign, resolve and override a bank’s breaks.',
+    summary: 'List, assign and resolve a bank’s breaks.',
     load: () => import('./commands/breaks.js'),
   },
   rotate: {

@@ -16,9 +16,8 @@ import { Epoch } from './epoch.js';
 import { EvidencePool } from './evidence/evidence-pool.js';
 import type { Evidence } from './evidence/format.js';
 import type { DraftProposal } from './proposal/draft.js';
-import { selectOverrides } from './proposal/overrides.js';
 import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
-import { type RunRecords, RunSelector } from './runs.js';
+import { RunSelector } from './runs.js';
 import type { Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
@@ -183,7 +182,7 @@ export class Bank {
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
-  /** The draft of the previous epoch. It outlasts the release of that epoch, because its override set still applies. */
+  /** The draft of the previous epoch. It outlasts the release of that epoch, because it predicts the size of the next sketches. */
   #lastAgreed: Epoch['agreed'];
   /** The root of the base that the last epoch which this bank left has sealed. */
   #previousBase: Uint8Array | null = null;
@@ -253,7 +252,7 @@ export class Bank {
 
   /** @internal The run whose records the bank is using in the current epoch; 0 before the epoch starts. */
   get run(): number {
-    return this.#epoch?.runs.active.own.run ?? 0;
+    return this.#epoch?.runs.active.run ?? 0;
   }
 
   /** @internal The runs of the first unsealed epoch for which this bank has signed a commitment: about one for each view. */
@@ -291,7 +290,7 @@ export class Bank {
 
   /** @internal The base of the epoch that the bank last started, which it keeps after the seal, or else {@link base}. */
   get startedBase(): Base | null {
-    return this.#epoch?.runs.active.own.base ?? this.base;
+    return this.#epoch?.runs.active.base ?? this.base;
   }
 
   /** All evidence of faults that this bank holds. */
@@ -430,14 +429,11 @@ export class Bank {
         self: index,
         secrets,
         get own() {
-          return runs.active.own;
+          return runs.active;
         },
         isWithdrawn: () =>
-          this.#withdrawn.epoch === setting.chain.epoch && runs.active.own.run <= this.#withdrawn.run,
+          this.#withdrawn.epoch === setting.chain.epoch && runs.active.run <= this.#withdrawn.run,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
-        get overrideOffer() {
-          return runs.active.overrideOffer;
-        },
         sender: this.#sender,
         outbox: this.#outbox,
         wal: this.#wal,
@@ -499,16 +495,15 @@ export class Bank {
   }
 
   /** Prepares the records of a run of the current epoch. */
-  #runRecords(input: StartInput): RunRecords {
-    const { run = 0, overrideSets = [] } = input;
-    const { manifest, suite } = this.options;
+  #runRecords(input: StartInput): OwnData {
+    const { run = 0 } = input;
+    const { manifest } = this.options;
     const own = this.#ownData(input.claims ?? claimsOf(this.base!, input.dataset), run);
     // The leader computes these before it sends its new-view message. Every other bank computes them before
     // it starts the 3Δ timer for that message, so that the timer does not include this work.
     own.dataRoot();
     own.statistics(manifest.statistics);
-    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#lastAgreed };
-    return { own, overrideOffer: selectOverrides(setting, overrideSets, this.#log, run) };
+    return own;
   }
 
   #ownData(claims: Claims, run: number): OwnData {

@@ -7,7 +7,6 @@ import type { QuorumCertificate } from './consensus/certificate.js';
 import type { OwnData } from './dispersal/own-data.js';
 import type { Evidence } from './evidence/format.js';
 import type { DraftProposal } from './proposal/draft.js';
-import type { OverrideOffer } from './proposal/overrides.js';
 import { isSignedBy, type Statement } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
 import type { Outbox } from './wire/effects.js';
@@ -41,8 +40,6 @@ export interface EpochContext extends BankContext {
    * datasets differ. Banks need not agree on it.
    */
   readonly initialSymbols: number;
-  /** The override set that this bank offers with its commitment. */
-  readonly overrideOffer?: OverrideOffer;
   /** The draft agreed in the previous epoch. It is unknown after a restart or after skipped epochs. */
   readonly lastAgreed?:
     | {

@@ -25,7 +25,7 @@ import { verifyDraftProofs } from './proposal/new-view.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View, type ViewParts } from './proposal/view.js';
-import type { RunRecords, RunSelector } from './runs.js';
+import type { RunSelector } from './runs.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { inRun, runOf } from './signing/run.js';
@@ -205,7 +205,7 @@ export class Epoch implements ConsensusApplication {
    * Moves this bank to a later run. A view that has used the records goes on with them: if every move ended
    * the view, a schedule with a shorter period than a view would keep the epoch from ever finishing.
    */
-  moveTo(records: RunRecords): void {
+  moveTo(records: OwnData): void {
     this.runs.queue(records);
     if (this.#state.stage !== 'closing' && !this.#current?.usesRecords) {
       this.runs.advance();
@@ -503,7 +503,6 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
     dataRoot: own.dataRoot(),
     records: own.claimCount,
     statistics: own.statisticsCommitment(manifest.statistics),
-    ...context.overrideOffer,
   };
   return { ...commitment, signature: wal.sign(commitmentStatement(commitment)) };
 }

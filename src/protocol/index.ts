@@ -19,9 +19,6 @@
  *
  * @categoryDescription Partitions
  * Set up the partitions of a large table, and divide rows among them.
- *
- * @categoryDescription Overrides
- * Decide by signed agreement a key that the schema's rules leave open.
  */
 
 export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
@@ -30,7 +27,6 @@ export { partitionOf } from '../data/schema/partition.js';
 export { Bank, type BankCoreOptions } from './bank.js';
 export { type ChainState, decodeChain, encodeChain } from './config/chain.js';
 export { type BankEntry, Manifest } from './config/manifest.js';
-export { nextOverrideSet, type OverrideSet, signOverrideSet } from './config/override-set.js';
 export type { Profile, ProtocolParameters } from './config/parameters.js';
 export type { SetupError } from './config/setup.js';
 export type { Evidence } from './evidence/format.js';

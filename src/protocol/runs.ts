@@ -8,13 +8,6 @@
  */
 
 import type { OwnData } from './dispersal/own-data.js';
-import type { OverrideOffer } from './proposal/overrides.js';
-
-/** Everything that a bank commits to in one run. */
-export interface RunRecords {
-  readonly own: OwnData;
-  readonly overrideOffer: OverrideOffer;
-}
 
 /**
  * Selects the run whose records a bank uses. A view uses one run from its new-view message to its end, and
@@ -22,32 +15,32 @@ export interface RunRecords {
  * the others.
  */
 export class RunSelector {
-  #active: RunRecords;
+  #active: OwnData;
   /** The latest run that the host has named, while an earlier one is still in use. */
-  #next: RunRecords | null = null;
+  #next: OwnData | null = null;
   /** The run whose records were requested from the host, and whether it has answered. */
   #request: { readonly run: number; answered: boolean } | null = null;
 
   /** @param requestStored asks the host for the stored records of an earlier run */
   constructor(
-    first: RunRecords,
+    first: OwnData,
     private readonly requestStored: (run: number) => void,
   ) {
     this.#active = first;
   }
 
   /** The records in use. */
-  get active(): RunRecords {
+  get active(): OwnData {
     return this.#active;
   }
 
   /** The runs whose records are in memory. */
   get loaded(): number[] {
-    return [this.#active, this.#next].flatMap((records) => (records ? [records.own.run] : []));
+    return [this.#active, this.#next].flatMap((records) => (records ? [records.run] : []));
   }
 
   /** Queues the records of a later run, in place of any that were queued before. */
-  queue(records: RunRecords): void {
+  queue(records: OwnData): void {
     this.#next = records;
   }
 
@@ -64,8 +57,8 @@ export class RunSelector {
    * draft, and any of its records serve as a basis for catching up.
    */
   selectDecided(run: number, isCommitted: boolean): boolean {
-    if (this.#next?.own.run === run) this.advance();
-    if (this.#active.own.run === run || !isCommitted) return true;
+    if (this.#next?.run === run) this.advance();
+    if (this.#active.run === run || !isCommitted) return true;
     if (!this.#request) this.requestStored(run);
     this.#request ??= { run, answered: false };
     return this.#request.answered;
@@ -78,7 +71,7 @@ export class RunSelector {
 
   /** Takes the host's answer, which is null if it has lost the records. */
   onStored(own: OwnData | null): void {
-    if (own) this.#active = { own, overrideOffer: {} };
+    if (own) this.#active = own;
     if (this.#request) this.#request.answered = true;
   }
 }

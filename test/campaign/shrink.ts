@@ -46,10 +46,6 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   if (scenario.outages) yield without(scenario, 'outages');
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (!scenario.outages && scenario.epochs > 2) yield { ...scenario, epochs: scenario.epochs - 1 };
-  if (scenario.history?.overriddenFrom !== undefined) {
-    const { overriddenFrom: _, ...history } = scenario.history;
-    yield { ...scenario, history };
-  }
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
   if (scenario.oprf) yield without(scenario, 'oprf');
   if (scenario.oprf?.crashes?.length) yield { ...scenario, oprf: { ...scenario.oprf, crashes: [] } };

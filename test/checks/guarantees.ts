@@ -437,7 +437,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: { 'test/protocol/seal/receipts/history.test.ts': [] },
       mutations: [
         'undecided-row-not-suspended',
-        'override-enters-base',
         'suspension-not-hashed',
         'undecided-without-gap',
         'base-not-in-result-root',

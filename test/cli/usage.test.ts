@@ -33,7 +33,7 @@ describe('help', () => {
     [['attack']],
     [['playground']],
     [['breaks']],
-    [['breaks', 'override']],
+    [['breaks', 'resolve']],
     [['rotate']],
     [['rotate', 'start']],
     [['rotate', 'refresh']],

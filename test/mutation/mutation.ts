@@ -68,7 +68,6 @@ export interface ScriptedCampaign {
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'
-    | 'overrides'
     | 'rejoining'
     | 'runs'
     | 'signer';

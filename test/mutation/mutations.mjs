@@ -24,7 +24,6 @@ import { oprfEpoch } from './mutations/oprf-epoch.mjs';
 import { oprfNode } from './mutations/oprf-node.mjs';
 import { oprfServer } from './mutations/oprf-server.mjs';
 import { oprfSim } from './mutations/oprf-sim.mjs';
-import { overrides } from './mutations/overrides.mjs';
 import { pbft } from './mutations/pbft.mjs';
 import { privacy } from './mutations/privacy.mjs';
 import { proofs } from './mutations/proofs.mjs';
@@ -62,7 +61,6 @@ export const mutations = [
   ...signer,
   ...oprfNode,
   ...dkg,
-  ...overrides,
   ...decisions,
   ...proofs,
   ...oprfSim,

@@ -21,7 +21,6 @@ const SCRIPTED = {
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
-  overrides: ['attacks/overrides.ts', 'overrideAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
 };
 

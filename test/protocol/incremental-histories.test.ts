@@ -1,6 +1,6 @@
 /**
  * Runs random histories through real banks, and compares every epoch with a full epoch: the first one of fresh banks
- * that have the same inputs, datasets and overrides.
+ * that have the same inputs and datasets.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -8,11 +8,6 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { keyDigest } from '../../src/data/records/record.js';
-import {
-  nextOverrideSet,
-  type OverrideSet,
-  signOverrideSet,
-} from '../../src/protocol/config/override-set.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -47,8 +42,6 @@ interface Step {
     readonly bank: number;
     readonly after: number;
   } | null;
-  /** Whether the hosts get the override set now. They keep it, as a restart requires. */
-  readonly hasOverrides: boolean;
 }
 
 const anyHolding = fc.option(fc.nat(VERSIONS.length - 1), { freq: 3 });
@@ -66,7 +59,6 @@ const anyFault = fc.record({
 const anyStep: fc.Arbitrary<Step> = fc.record({
   changes: fc.tuple(...KEYS.map(() => anyChange)),
   fault: fc.option(anyFault, { freq: 3 }),
-  hasOverrides: fc.boolean(),
 });
 const anyHistory = fc.array(anyStep, { minLength: EPOCHS, maxLength: EPOCHS });
 
@@ -79,22 +71,6 @@ function tableOf(holdings: readonly Holdings[], bank: number): Dataset {
 }
 
 const digestOf = (key: number): Uint8Array => keyDigest(LEDGER, [BigInt(key), 0n, '']);
-
-/** Returns a certified set that gives keys 0 and 1 values, and declares keys 2 and 3 absent. */
-function overrideSetOf({ manifest, secrets, suite }: Fixture, isPrivate: boolean): OverrideSet {
-  const add = KEYS.slice(0, 4).map((key) => ({
-    cells: key < 2 ? [`${key}`, '99', 'by people'] : [`${key}`, null, null],
-    exists: key < 2,
-    reason: 'other',
-    ...(isPrivate && { oprfElement: oprf.elementOf(digestOf(key)) }),
-  }));
-  let set = nextOverrideSet(manifest, null, { add, until: EPOCHS, salt: new Uint8Array(32) });
-  for (const bank of [0, 1])
-    set = signOverrideSet(manifest, null, set, bank, (digest) =>
-      suite.identity.sign(secrets[bank]!.identity, digest),
-    );
-  return set;
-}
 
 const asSortedText = (items: readonly unknown[]): string[] =>
   items
@@ -146,13 +122,11 @@ const profiles = [
 ];
 
 describe.each(profiles)('random histories under the $profile profile', ({ profile, fixture }) => {
-  const overrideSet = overrideSetOf(fixture, profile === 'private');
   /** The situations that the histories reached, which shows that the comparison is not vacuous. */
   const reached = new Set<string>();
 
-  function startEpoch(net: Net, epoch: number, datasets: readonly Dataset[], overrideSets: OverrideSet[]) {
-    for (const [bank, dataset] of datasets.entries())
-      net.input(bank, { type: 'start', dataset, overrideSets });
+  function startEpoch(net: Net, epoch: number, datasets: readonly Dataset[]) {
+    for (const [bank, dataset] of datasets.entries()) net.input(bank, { type: 'start', dataset });
     const sealedAt = (bank: number) => net.output(bank, 'sealed').find((each) => each.epoch === epoch);
     return function finish(banks: readonly number[]): SealedOutput[] {
       net.run(300_000, () => banks.every(sealedAt));
@@ -170,7 +144,6 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
       if (row && removedKeys.delete(key)) reached.add('returning key');
     }
     if (base.summary.leaves > base.summary.rows + 1) reached.add('tombstone');
-    if (list.rows.some(({ override }) => override)) reached.add('overridden row');
     if (list.rows.some(({ values }) => values.includes(undefined))) reached.add('partial row');
     if (list.undecidedRows.length > 0) reached.add('undecided row');
     if (table!.rows.length > baseRows!.length) reached.add('contested new key');
@@ -184,15 +157,13 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
       holdings = holdings.map((held, key) => changes[key] ?? held);
       const tables = BANKS.map((bank) => tableOf(holdings, bank));
       const datasets = profile === 'private' ? tables.map((table) => oprf.withOutputs(table)) : tables;
-      const overrideSets = history.slice(0, epoch + 1).some((step) => step.hasOverrides) ? [overrideSet] : [];
       const before = net.banks[0]!.base!;
 
       if (fault?.type === 'absence') net.crash(fault.bank);
-      const finish = startEpoch(net, epoch, datasets, overrideSets);
+      const finish = startEpoch(net, epoch, datasets);
       if (fault?.type === 'crash') {
         net.run(fault.after, () => net.banks[fault.bank]!.next.epoch > epoch);
-        if (net.banks[fault.bank]!.next.epoch === epoch)
-          net.restart(fault.bank, datasets[fault.bank], overrideSets);
+        if (net.banks[fault.bank]!.next.epoch === epoch) net.restart(fault.bank, datasets[fault.bank]);
       }
       const { inputs } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
       if (fault?.type === 'absence') net.restart(fault.bank, null);
@@ -203,7 +174,7 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
 
       const sealed = inputs.map((bank) => net.output(bank, 'sealed').find((each) => each.epoch === epoch)!);
       const fresh = new Net(fixture, { absent: BANKS.filter((bank) => !inputs.includes(bank)) });
-      const full = startEpoch(fresh, 0, datasets, overrideSets)(inputs);
+      const full = startEpoch(fresh, 0, datasets)(inputs);
       expect(sealed.map(learnt), `epoch ${epoch}`).toEqual(full.map(learnt));
       expect(receiptsOf(fixture, sealed[0]!), `epoch ${epoch}`).toEqual(receiptsOf(fixture, full[0]!));
 
@@ -222,7 +193,6 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
       'contested new key',
       'crash',
       'fetched base',
-      'overridden row',
       'partial row',
       'returning key',
       'suspended row',

@@ -1,7 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
-import { normaliseText } from '../../data/schema/normalise.js';
 import { ownIndex } from '../../node/host/own-keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
@@ -9,9 +8,6 @@ import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node
 import { readJsonAs } from '../../node/ledger/files.js';
 import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
-import { checkOprfElements, withOprfElement } from '../../node/ledger/oprf-elements.js';
-import { proposeOverrides, readProposedOverrides } from '../../node/ledger/override-proposals.js';
-import { overrideSetDocument, overrideSetSummary, overrideText } from '../../node/ledger/override-sets.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
 import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
@@ -21,34 +17,25 @@ import {
   readManifestFile,
 } from '../../node/service/reconfiguration.js';
 import { ledgerOf } from '../../node/service/result-writer.js';
-import {
-  type OverrideSet,
-  type OverrideSetChange,
-  overrideSetChange,
-  requiredOverrideSigners,
-  signOverrideSet,
-} from '../../protocol/config/override-set.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/terminal/layout.js';
 import { usageError } from '../../system/errors.js';
-import { expectPermissions, readJson } from '../../system/input.js';
+import { expectPermissions } from '../../system/input.js';
 import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { choice, wholeNumber } from '../options.js';
-import { type JsonFlag, printLines, stdoutPaint, warn, withJsonFailure } from '../output.js';
+import { type JsonFlag, printLines, stdoutPaint, withJsonFailure } from '../output.js';
 
 /** The options of all subcommands. Each subcommand receives only those that it declares. */
 interface BreaksFlags
   extends UnlockOptions,
     JsonFlag,
-    Readonly<Record<'config' | 'key' | 'to' | 'out', string>>,
-    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore' | 'reverses', string>>>,
-    Readonly<Partial<Record<'approve' | 'absent' | 'verbatim', boolean>>> {
+    Readonly<Record<'config' | 'key' | 'to', string>>,
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore', string>>> {
+  readonly approve?: boolean;
   readonly minAge?: number;
   readonly by: number;
-  readonly within: number;
 }
 type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
 /** The name of a subcommand and, if it takes an argument, that argument with its description. */
@@ -85,15 +72,6 @@ export function define(command: Command): void {
     addUnlockOptions(
       onLedger(...args).option('--keystore <file>', 'the bank’s keystore; needed if the node uses a signer'),
     );
-  const proposing: typeof plain = (...args) =>
-    asBank(...args)
-      .requiredOption('--out <file>', 'the proposed override set; an existing file is extended')
-      .option(
-        '--within <epochs>',
-        'the proposal expires unless it is sealed within this many epochs',
-        wholeNumber(1, 1000),
-        10,
-      );
 
   filtered(['list'], list, 'List the breaks that are not cleared or matched.');
   onLedger(
@@ -125,32 +103,7 @@ export function define(command: Command): void {
     'the epoch by which they will be fixed',
     wholeNumber(1),
   );
-  proposing(
-    ['override', '<field=value...>', 'the key fields and the proposed values'],
-    override,
-    'Propose the values of an unresolved key.',
-  )
-    .requiredOption('--reason <code>', 'a reason code of the schema')
-    .option('--verbatim', 'accept text that the schema would normalise')
-    .option('--absent', 'decide that the key does not exist');
-  proposing(['reverse', '<number...>', 'the numbers of the overrides'], reverse, 'Propose to end overrides.');
-  asBank(
-    ['cosign', '<file>', 'the override set that another bank proposed'],
-    cosign,
-    'Add the bank’s signature to proposed overrides.',
-  )
-    .option('--reverses <numbers>', 'agree to end these overrides, such as 1,4')
-    .option(
-      '--within <epochs>',
-      'refuse a proposal that could still be sealed after this many epochs',
-      wholeNumber(1, 1000),
-      10,
-    );
-  onLedger(
-    ['adopt', '<file...>', 'files received from other banks'],
-    adopt,
-    'Import promises, or fully signed overrides.',
-  );
+  onLedger(['adopt', '<file...>', 'files received from other banks'], adopt, 'Import other banks’ promises.');
   onLedger(['verify'], verify, 'Verify all seals and signed statements offline.');
   plain(
     ['person', '<file>', 'where to write the private key'],
@@ -175,14 +128,15 @@ async function open(flags: BreaksFlags) {
   const ledger = await ledgerOf(config, current, suite).refresh();
   const { passwordFile, maxKdfCost } = config.keys;
   const unlock = { ...(passwordFile && { passwordFile }), ...(maxKdfCost && { maxKdfCost }), ...flags };
-  const asBank = <T>(use: (sign: SignFunction, index: number) => T): Promise<T> => {
+  const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
     const keystore = flags.keystore ?? keystoreFile(config, current);
     if (!keystore)
       usageError('the node uses a signer, which does not sign for the break ledger; give --keystore');
     expectPermissions(keystore, 'secret');
     return withKeystore(keystore, unlock, suite.bls, (secrets) => {
-      const index = ownIndex(ledger.manifest, config.bank, secrets, suite);
-      return use((message) => secrets.use('identity', (key) => suite.identity.sign(key, message)), index);
+      // This throws if the keystore is not the bank's.
+      ownIndex(ledger.manifest, config.bank, secrets, suite);
+      return use((message) => secrets.use('identity', (key) => suite.identity.sign(key, message)));
     });
   };
   return { ledger, asBank };
@@ -195,9 +149,6 @@ const selectBreaks = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags
       (line) =>
         line.status === (status ?? line.status) && line.owner === (owner ?? line.owner) && line.age >= minAge,
     );
-
-const eventLines = (ledger: Ledger) =>
-  ledger.overrideEvents().map(({ epoch, text }) => `Overrides in epoch ${epoch}: ${text}`);
 
 const list: Action = async (flags) => {
   const { ledger } = await open(flags);
@@ -222,11 +173,10 @@ const list: Action = async (flags) => {
     const table = drawTable(columns, rows, process.stdout.columns ?? 160, stdoutPaint());
     process.stdout.write(`${table.join('\n')}\n`);
   }
-  printLines(flags, { version: 1, epoch, unnamed, breaks, overrides: ledger.overrideEvents() }, [
+  printLines(flags, { version: 1, epoch, unnamed, breaks }, [
     epoch < 0
       ? `No ${unit} is sealed yet.`
       : `After ${unit} ${epoch}: ${breaks.length} listed${ledger.rules && unnamed === 0 ? '' : `, and ${unnamed} more ${where}`}.`,
-    ...eventLines(ledger).slice(-1),
   ]);
 };
 
@@ -236,7 +186,7 @@ const show: Action = async (flags, [id]) => {
   const acts = ledger.journal.work.get(line.id)?.actions ?? [];
   const others = line.together.filter((other) => other !== line.id).map((other) => ledger.row(other));
   printLines(flags, { ...line, acts }, [
-    `${line.key}, ${line.field}: ${line.class}, ${line.status}${line.override ? ` (override ${line.override})` : ''}`,
+    `${line.key}, ${line.field}: ${line.class}, ${line.status}`,
     `Seen     ${ledger.unit}s ${line.first} to ${line.last}, age ${line.age}`,
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
@@ -311,76 +261,9 @@ const promise: Action = async (flags, ids) => {
   ]);
 };
 
-/** Signs the override set that `prepare` returns, writes it to `file`, and hands it to the node once enough banks have signed. */
-async function signOverrides(
-  flags: BreaksFlags,
-  file: string,
-  prepare: (ledger: Ledger, last: OverrideSet | null) => OverrideSet,
-): Promise<void> {
-  const { ledger, asBank } = await open(flags);
-  if (ledger.rules) ledgerError('bilateral matching has no overrides');
-  const { manifest, overrideSets } = ledger;
-  const last = overrideSets.last();
-  const unsigned = prepare(ledger, last);
-  for (const number of checkOprfElements(ledger, overrideSetChange(last, unsigned).add))
-    warn(
-      `override ${number}: its key is not among this bank's latest breaks, so its OPRF element is not checked`,
-    );
-  if (unsigned.version.until <= ledger.epoch)
-    ledgerError(`this version had to be sealed by epoch ${unsigned.version.until}`);
-  const signed = await asBank((sign, index) => signOverrideSet(manifest, last, unsigned, index, sign));
-  replaceFile(file, jsonText(overrideSetDocument(manifest, signed)));
-  const complete = overrideSets.offer(signed);
-  const summary = overrideSetSummary(manifest, signed);
-  const reversed = last?.version.active.filter((number) => !signed.version.active.includes(number)) ?? [];
-  printLines(flags, { file, complete, ...summary, reversed }, [
-    `Version ${signed.version.number}, to be sealed by epoch ${summary.until}: ${summary.signers.length} of ${requiredOverrideSigners(manifest)} signatures`,
-    ...summary.overrides.map((each) => `  ${overrideText(each)}`),
-    ...reversed.map((number) => `  ${number}: reversed`),
-    `Send ${file} to ${complete ? 'all banks, for `concordat breaks adopt`' : 'another bank, for `concordat breaks cosign`'}.`,
-  ]);
-}
-
-const propose = (
-  flags: BreaksFlags,
-  change: (ledger: Ledger) => Pick<OverrideSetChange, 'add' | 'reverse'>,
-) =>
-  signOverrides(flags, flags.out, (ledger, last) =>
-    proposeOverrides(ledger, last, change(ledger), { file: flags.out, within: flags.within }),
-  );
-
-const override: Action = (flags, pairs) =>
-  propose(flags, (ledger) => {
-    const { schema } = ledger.manifest;
-    const cells = schema.fields.map(
-      ({ name }) => pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? null,
-    );
-    if (cells.filter((cell) => cell !== null).length !== pairs.length)
-      usageError('each argument must be FIELD=VALUE, and name a different field of the schema');
-    if (flags.absent && pairs.length > schema.key.length) usageError('--absent takes only the key fields');
-    for (const [f, { type, name, normalise }] of schema.fields.entries()) {
-      const cell = cells[f];
-      if (type === 'string' && cell && !flags.verbatim && normaliseText(normalise, cell) !== cell)
-        usageError(
-          `${name} is not written as the schema normalises it; give --verbatim if the results spell it this way`,
-        );
-    }
-    return { add: [withOprfElement(ledger, { cells, exists: !flags.absent, reason: flags.reason! })] };
-  });
-const reverse: Action = (flags, numbers) => propose(flags, () => ({ reverse: numbers.map(Number) }));
-const cosign: Action = (flags, [file]) =>
-  signOverrides(flags, file!, (ledger, last) =>
-    readProposedOverrides(ledger, last, { ...flags, file: file! }),
-  );
-
 const adopt: Action = async (flags, files) => {
   const { ledger } = await open(flags);
-  const { overrideSets, manifest } = ledger;
-  for (const file of files)
-    if ((readJson(file) as { format?: unknown } | null)?.format === undefined)
-      ledger.adopt(readJsonAs(signedShape, file));
-    else if (!overrideSets.offer(overrideSets.read(file)))
-      ledgerError(`${file}: ${requiredOverrideSigners(manifest)} banks must sign it`);
+  for (const file of files) ledger.adopt(readJsonAs(signedShape, file));
   printLines(
     flags,
     { files },
@@ -395,14 +278,8 @@ const verify: Action = async (flags) => {
   printLines(flags, { valid: true, ...found }, [
     `${found.seals} seals, ${found.statements} statements and ${found.promises.length} promises verify; ${found.missing} ${ledger.unit}s are missing.`,
     ...(found.dryRun ? ['This is a dry run, so it proves nothing to others.'] : []),
-    ...(found.withoutOverrideSet.length > 0
-      ? [
-          `NOT checked: the overrides of epochs ${found.withoutOverrideSet.join(', ')}, which have no overrides.json.`,
-        ]
-      : []),
     `Head of the journal: ${found.head ?? 'none'}`,
     ...found.promises.map((each) => `Promise of ${promiseText(each)}`),
-    ...eventLines(ledger),
   ]);
 };
 

@@ -36,11 +36,6 @@ export const HASH_DOMAINS = [
   'sketch-row-id',
   'sketch-version',
   'sketch-check',
-  /**
-   * Two parts: the salt and entries of an override set. Three, which banks sign: the consortium, the set's
-   * terms and the two-part digest.
-   */
-  'overrides',
   /** A manifest without its signatures. */
   'manifest',
   /** The fingerprint of a joining bank: its name and its four long-term public keys. */

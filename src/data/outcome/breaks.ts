@@ -59,8 +59,6 @@ export interface Break {
    * that lack the key.
    */
   readonly sides: readonly BreakSide[];
-  /** The number of the override that decided the break, if any. */
-  readonly override?: number;
   /** The number of votes for the best-supported version. */
   readonly support: number;
 }

@@ -25,7 +25,7 @@ export interface FieldDecision {
   readonly value: Value;
   /**
    * The rule that decided: `settled`, a rule of the schema, `abstain` if no opened version claims a value,
-   * `override`, the name of a custom field rule, or `function` for the host's `decide`.
+   * the name of a custom field rule, or `function` for the host's `decide`.
    */
   readonly rule: string;
   /** Names of the inputs that support the value. */

@@ -18,13 +18,12 @@ import { keyDigest, recordDigest } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
-import { annotateOverride, applyOverride } from './apply-override.js';
 import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';
 import { decideFields, type FieldDecision } from './decide.js';
 import type { CustomRules } from './host-rules.js';
 import { BaseChanges, wholeRecord } from './next-base.js';
 import { banksWithVersion, type ContestedRequest, knownRecord, type ReconcileRequest } from './request.js';
-import type { ListedRow, OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
+import type { OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
 import { resultRoot } from './result-tree.js';
 
 export type { Break, ToleratedDifference } from './breaks.js';
@@ -140,18 +139,15 @@ export interface Outcome extends Result {
 export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules = {}): Outcome {
   const { schema, table, statistics, common, salt } = request;
   const changes = new BaseChanges(common);
-  const rows: ListedRow[] = [];
+  const rows: OutcomeRow[] = [];
   const undecidedIds: UndecidedKey[] = [];
   const undecidedRows: UndecidedKey[] = [];
-  let absentByOverride = 0;
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
 
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
-    const ruled = decideRow(request, row, rules);
-    const result = applyOverride(request, row, ruled);
-    const override = result === ruled ? undefined : request.overrides!.get(row)!.number;
+    const result = decideRow(request, row, rules);
     decisions.set(row, result);
     totals[keyClass]++;
     const isOpen =
@@ -159,17 +155,15 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     if (keyClass === 'disputed' && isOpen) totals.unresolved++;
 
     const baseRow = request.baseRows.get(row);
-    const record = override === undefined ? wholeRecord(schema, result) : null;
+    const record = wholeRecord(schema, result);
     if (record) {
       changes.keep(baseRow ? { ...baseRow, bytes: record.bytes } : record, baseRow);
     } else if (result.type === 'absent') {
       if (baseRow) changes.remove(baseRow);
-      if (override !== undefined) absentByOverride++;
     } else {
       if (baseRow) changes.suspend(baseRow);
       const unvouched = keyClass === 'unvouched';
-      if (result.type === 'decided')
-        rows.push({ ...rowOf(result, baseRow)!, ...(override !== undefined && { override }) });
+      if (result.type === 'decided') rows.push(rowOf(result, baseRow)!);
       else if (baseRow) undecidedRows.push({ name: baseRow.keyDigest, unvouched });
       else undecidedIds.push({ name: row.id, unvouched });
     }
@@ -182,7 +176,6 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     rows: rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest)),
     undecidedIds: undecidedIds.sort(byName),
     undecidedRows: undecidedRows.sort(byName),
-    absentByOverride,
     inheritsRows: common.base.summary.rows > 0,
     secret: hash('result-salt', salt, base.blinding, utf8('list')),
     idKey: request.idKey,
@@ -264,7 +257,7 @@ function differencesOf(request: ReconcileRequest, decisions: ReadonlyMap<Conflic
   const tolerated: ToleratedDifference[] = [];
   for (const [row, result] of decisions) {
     const found = differencesIn(request, row, result);
-    for (const each of found.breaks) breaks.push(annotateOverride(request, row, result, each));
+    breaks.push(...found.breaks);
     tolerated.push(...found.tolerated);
   }
   return { breaks, tolerated };

@@ -5,7 +5,6 @@ import type { ClosedReason } from '../conflict/disclosure.js';
 import type { Entry } from '../records/dataset.js';
 import type { OpenedStatistics } from '../records/statistics.js';
 import type { Schema } from '../schema/schema.js';
-import type { Override } from './override.js';
 
 /**
  * The agreed inputs of an epoch, from which {@link reconcileOutcome} computes the result. It contains records, so it is
@@ -46,8 +45,6 @@ export interface ReconcileRequest {
   readonly unopened?: readonly number[];
   /** @internal The opened column statistics, or null if none were opened. Every bank has the same statistics. */
   readonly statistics: OpenedStatistics | null;
-  /** @internal The agreed overrides, by the row that has their key's id. It is omitted if there are none. */
-  readonly overrides?: ReadonlyMap<ConflictRow, Override>;
   /**
    * @internal This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
    * the result.

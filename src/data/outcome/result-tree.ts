@@ -71,7 +71,6 @@ export interface ListHead {
   readonly rows: number;
   /** The number of undecided keys that are named by their ids. */
   readonly undecidedIds: number;
-  readonly absentByOverride: number;
   readonly inheritsRows: boolean;
 }
 
@@ -80,8 +79,7 @@ export const readHead = ({ name }: TreeEntry): ListHead => ({
   idKey: name.subarray(0, 16),
   rows: numberAt(name, 16),
   undecidedIds: numberAt(name, 20),
-  absentByOverride: numberAt(name, 24),
-  inheritsRows: name[28] === 1,
+  inheritsRows: name[24] === 1,
 });
 
 /**
@@ -97,18 +95,11 @@ export const leafCommitment = (salt: Uint8Array, content: Uint8Array): Uint8Arra
 export const classContent = (unvouched: boolean): Uint8Array => Uint8Array.of(unvouched ? 0 : 1);
 
 /**
- * Returns the content of a listed row's leaf: the digest of its values, followed by the number of its override if it
- * has one. An overridden row therefore cannot pass for one on which the banks' datasets agree.
+ * Returns the content of a listed row's leaf, which is the digest of its values.
  * @throws `ValueError`
  */
-export function rowContent(
-  schema: Schema,
-  values: readonly (Value | undefined)[],
-  override: number | undefined,
-): Uint8Array {
-  const digest = hash('result-row', schema.digest, encode(partialRecordCodec(schema), values));
-  return override === undefined ? digest : concatBytes(digest, uint64(override));
-}
+export const rowContent = (schema: Schema, values: readonly (Value | undefined)[]): Uint8Array =>
+  hash('result-row', schema.digest, encode(partialRecordCodec(schema), values));
 
 const EMPTY = new Uint8Array(0);
 const hashAt = (hashes: Uint8Array, index: number): Uint8Array =>
@@ -128,8 +119,7 @@ function leavesOf({ base, list }: ResultOutline): Leaf[] {
   const head = concatBytes(list.idKey, new Uint8Array(16));
   writeNumber(list.rows.length, head, 16);
   writeNumber(list.undecidedIds.length, head, 20);
-  writeNumber(list.absentByOverride, head, 24);
-  head[28] = Number(list.inheritsRows);
+  head[24] = Number(list.inheritsRows);
   const undecided = (kind: number, keys: ResultList['undecidedIds']): Leaf[] =>
     keys.map(({ name, unvouched }) => ({ kind, name, content: classContent(unvouched) }));
   return [
@@ -138,10 +128,10 @@ function leavesOf({ base, list }: ResultOutline): Leaf[] {
       name: head,
       content: concatBytes(uint64(base.summary.leaves), uint64(base.summary.rows)),
     },
-    ...list.rows.map(({ keyDigest, values, override }) => ({
+    ...list.rows.map(({ keyDigest, values }) => ({
       kind: LEAF.row,
       name: keyDigest,
-      content: rowContent(base.format.schema, values, override),
+      content: rowContent(base.format.schema, values),
     })),
     ...undecided(LEAF.undecidedId, list.undecidedIds),
     ...undecided(LEAF.undecidedRow, list.undecidedRows),

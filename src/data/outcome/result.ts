@@ -5,16 +5,7 @@
  */
 
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import {
-  bool,
-  type Codec,
-  fixed,
-  list,
-  mapped,
-  nullable,
-  struct,
-  varint,
-} from '../../crypto/encoding/encoding.js';
+import { bool, type Codec, fixed, list, mapped, nullable, struct } from '../../crypto/encoding/encoding.js';
 import type { Base, BaseRow } from '../base/base.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../records/record.js';
@@ -37,15 +28,6 @@ export interface OutcomeRow {
   readonly values: readonly (Value | undefined)[];
 }
 
-/**
- * A row that the base cannot hold: it has an undecided field, an override decided part of it, or its fields come
- * from several versions and together exceed the size limit of a record.
- */
-export interface ListedRow extends OutcomeRow {
-  /** The number of the override that decided part of the row, if any. */
-  readonly override?: number;
-}
-
 /** A key of which nothing was decided. */
 export interface UndecidedKey {
   /**
@@ -59,14 +41,15 @@ export interface UndecidedKey {
 
 /** The part of a result that is not in its base. It is as confidential as the rows. */
 export interface ResultList {
-  /** The partial and overridden rows, in key-digest order. */
-  readonly rows: readonly ListedRow[];
+  /**
+   * The rows that the base cannot hold, in key-digest order. Each has an undecided field, or its fields come from
+   * several versions and together exceed the size limit of a record.
+   */
+  readonly rows: readonly OutcomeRow[];
   /** The undecided keys that the base lacks, in ascending order of id. */
   readonly undecidedIds: readonly UndecidedKey[];
   /** The undecided keys whose rows are suspended in the base, in key-digest order. */
   readonly undecidedRows: readonly UndecidedKey[];
-  /** The number of keys that overrides declared absent. */
-  readonly absentByOverride: number;
   /**
    * Whether the epoch began with a base that had rows. The conflict table does not name those by their ids, so a
    * Byzantine bank can add the id of a decided key to `undecidedIds`.
@@ -84,7 +67,7 @@ export interface ResultList {
 export interface Result {
   /** @internal The base that the epoch made. */
   readonly base: Base;
-  /** @internal The partial and overridden rows, and the undecided keys. */
+  /** @internal The rows that the base cannot hold, and the undecided keys. */
   readonly list: ResultList;
 }
 
@@ -120,7 +103,7 @@ export const sortedRows = (result: Result): OutcomeRow[] =>
   [...resultRows(result)].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
 
 /** Returns the row of a key, or null if it has none, given the plain digest of that key under either profile. */
-export function findRow(result: Result, plainKeyDigest: Uint8Array): ListedRow | null {
+export function findRow(result: Result, plainKeyDigest: Uint8Array): OutcomeRow | null {
   const row = result.base.find(plainKeyDigest);
   if (row && !row.isSuspended) return decodeRow(result, row);
   return listedRows(result).get(toHex(plainKeyDigest)) ?? null;
@@ -176,10 +159,10 @@ function decodeRow({ base }: Result, row: StoredRow): OutcomeRow {
 const plainKeyDigestOf = (schema: Schema, values: OutcomeRow['values']): Uint8Array =>
   keyDigest(schema, values as readonly Value[]);
 
-const indexes = new WeakMap<ResultList, ReadonlyMap<string, ListedRow>>();
+const indexes = new WeakMap<ResultList, ReadonlyMap<string, OutcomeRow>>();
 
 /** Returns the rows of the list by plain key digest, in hex. */
-function listedRows({ base, list }: Result): ReadonlyMap<string, ListedRow> {
+function listedRows({ base, list }: Result): ReadonlyMap<string, OutcomeRow> {
   const { schema } = base.format;
   const index =
     indexes.get(list) ?? new Map(list.rows.map((row) => [toHex(plainKeyDigestOf(schema, row.values)), row]));
@@ -199,18 +182,15 @@ export function resultListCodec(schema: Schema): Codec<ResultList> {
     struct({
       values: partialRecordCodec(schema),
       oprfElement: nullable(fixed(OPRF_ELEMENT_LENGTH)),
-      override: nullable(varint),
     }),
-    ({ values, oprfElement, override }: ListedRow) => ({
+    ({ values, oprfElement }: OutcomeRow) => ({
       values,
       oprfElement: oprfElement ?? null,
-      override: override ?? null,
     }),
-    ({ values, oprfElement, override }): ListedRow => ({
+    ({ values, oprfElement }): OutcomeRow => ({
       keyDigest: keyDigestOrOprfOutput(plainKeyDigestOf(schema, values), oprfElement ?? undefined),
       values,
       ...(oprfElement && { oprfElement }),
-      ...(override !== null && { override }),
     }),
   );
   const undecided = (nameLength: number) =>
@@ -219,7 +199,6 @@ export function resultListCodec(schema: Schema): Codec<ResultList> {
     rows: list(row, MAX_LISTED),
     undecidedIds: undecided(8),
     undecidedRows: undecided(32),
-    absentByOverride: varint,
     inheritsRows: bool,
     secret: fixed(32),
     idKey: fixed(16),

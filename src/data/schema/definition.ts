@@ -88,8 +88,8 @@ interface CommonDefinition<Name extends string, Fields> {
     readonly count: number;
     readonly bounds?: readonly string[];
   };
-  /** The reason codes of the break ledger, and the number of banks that must sign an override (at least f + 1). */
-  readonly breaks?: { readonly reasons?: readonly string[]; readonly overrideBanks?: number };
+  /** The reason codes of the break ledger. */
+  readonly breaks?: { readonly reasons?: readonly string[] };
 }
 
 /**

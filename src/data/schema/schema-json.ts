@@ -35,7 +35,6 @@ export const schemaShape = v.strictObject({
   breaks: v.exactOptional(
     v.strictObject({
       reasons: v.optional(strings, () => DEFAULT_REASONS),
-      overrideBanks: v.optional(v.number(), 1),
     }),
   ),
   fields: plainObject,

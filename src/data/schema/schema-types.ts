@@ -29,15 +29,10 @@ export interface SchemaTypes {
  */
 export type AbsencePolicy = 'vote' | 'abstain';
 
-/** The settings for investigating and overriding breaks. */
+/** The settings for investigating breaks. */
 export interface BreakPolicy {
   /** The reason codes: 1 to 64 codes, each of up to 32 letters, digits, `_` and `-`. */
   readonly reasons: readonly string[];
-  /**
-   * The number of banks that must sign an override, up to 256. At least f + 1 must always sign. A number
-   * above the size of the consortium forbids overrides.
-   */
-  readonly overrideBanks: number;
 }
 
 /** The definition of a schema, all of which is covered by its digest. */

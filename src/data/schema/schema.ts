@@ -134,13 +134,11 @@ function checkFields({ fields }: SchemaBody): void {
   }
 }
 
-function checkBreakPolicy({ reasons, overrideBanks }: BreakPolicy): void {
+function checkBreakPolicy({ reasons }: BreakPolicy): void {
   if (reasons.length === 0 || reasons.length > 64) schemaError('breaks.reasons', 'must have 1 to 64 codes');
   for (const [i, code] of reasons.entries())
     if (!/^\w[\w-]{0,31}$/.test(code) || reasons.indexOf(code) < i)
       schemaError(`breaks.reasons[${i}]`, 'is not a unique code of up to 32 letters, digits, "_" and "-"');
-  if (!Number.isInteger(overrideBanks) || overrideBanks < 1 || overrideBanks > 256)
-    schemaError('breaks.overrideBanks', 'is not an integer from 1 to 256');
 }
 
 /** Checks what can be checked without parsing the rules. `matchingRules` checks the rest. */
@@ -218,7 +216,6 @@ const withBreaksCodec = withOptionalMember<SchemaBody, 'breaks'>(
   'breaks',
   struct<BreakPolicy>({
     reasons: list(text(32, 'reason'), 64, 'reasons'),
-    overrideBanks: u32,
   }),
   plainCodec,
 );

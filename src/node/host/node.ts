@@ -16,7 +16,6 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Evidence } from '../../protocol/evidence/format.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
@@ -42,7 +41,6 @@ export type { NodeOptions };
 
 /** A call of `Node.reconcile` that waits for its seal. */
 interface PendingEpoch {
-  readonly overrideSets: readonly OverrideSet[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly claims: Claims;
@@ -227,10 +225,10 @@ export class Node {
     if (this.isBusyFor(wait))
       throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
     if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
-    const { run, epoch: expectedEpoch, overrideSets } = wait;
+    const { run, epoch: expectedEpoch } = wait;
     const claims = asClaims(records, this.bases);
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#calls.push({ resolve, reject, claims, run, expectedEpoch, overrideSets, epoch: null });
+      this.#calls.push({ resolve, reject, claims, run, expectedEpoch, epoch: null });
     });
     const call = this.#calls.at(-1)!;
     this.#replace((earlier) => earlier.epoch === null, call);
@@ -466,10 +464,10 @@ export class Node {
     this.#ready = null;
     if (this.#isSealPending) return [];
     try {
-      const { expectedEpoch, run, overrideSets } = call;
+      const { expectedEpoch, run } = call;
       expectEpoch(expectedEpoch, this.core.next.epoch);
       const { epoch } = this.core.next;
-      const steps = [this.core.step({ type: 'start', ...inputOf(claims), run, overrideSets })];
+      const steps = [this.core.step({ type: 'start', ...inputOf(claims), run })];
       call.epoch = epoch;
       this.#replace(() => true, call);
       return steps;

@@ -161,12 +161,12 @@ export class RemoteSignerNode {
   /** Like {@link Node.reconcile}. Over a socket, the claims are limited to 256 MiB. */
   async reconcile(
     records: Dataset | Claims,
-    options: Pick<WaitOptions, 'epoch' | 'run' | 'overrideSets'> = {},
+    options: Pick<WaitOptions, 'epoch' | 'run'> = {},
   ): Promise<SealedOutput> {
     expectWait(options);
     const claims = this.#encode(asClaims(records, this.bases));
-    const { epoch = null, run = null, overrideSets = [] } = options;
-    const request = { type: 'reconcile' as const, claims, epoch, run, overrideSets: [...overrideSets] };
+    const { epoch = null, run = null } = options;
+    const request = { type: 'reconcile' as const, claims, epoch, run };
     const sealed = await this.#epochs<SignerSealedOutput>(request);
     return this.#queue.run(() => this.#withBase(sealed));
   }

@@ -19,7 +19,6 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import { type OverrideSet, overrideSetCodec } from '../../protocol/config/override-set.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
@@ -42,7 +41,6 @@ export const epochRequestCodec = union<{
     readonly claims: Uint8Array[];
     readonly epoch: number | null;
     readonly run: number | null;
-    readonly overrideSets: OverrideSet[];
   };
   latest: object;
   succeed: { readonly successor: Uint8Array; readonly epoch: number };
@@ -60,7 +58,6 @@ export const epochRequestCodec = union<{
     claims: claimsCodec,
     epoch: nullable(u53),
     run: nullable(u53),
-    overrideSets: list(overrideSetCodec, 64, 'overrideSets'),
   }),
   latest: struct({}),
   succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),

@@ -1,5 +1,4 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
 import type { Clock } from './clock.js';
 import { nodeError } from './node-error.js';
@@ -27,11 +26,6 @@ export interface WaitOptions {
    * After a restart, pass either the latest run with the same records as before, or a later run.
    */
   readonly run?: number;
-  /**
-   * Up to 64 signed override sets, of which the bank submits the latest that may apply. After a restart,
-   * include those passed before.
-   */
-  readonly overrideSets?: readonly OverrideSet[];
 }
 
 /**

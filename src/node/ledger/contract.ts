@@ -1,5 +1,4 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 
@@ -16,7 +15,7 @@ export interface LedgerOptions {
   readonly bank: string;
   /** The results folder. It holds one folder for each epoch, named by six digits, such as `000000`. */
   readonly results: string;
-  /** The folder for signed statements, promises and overrides. */
+  /** The folder for signed statements and promises. */
   readonly ledger: string;
   /** The cryptographic suite that verifies signatures. */
   readonly suite: Suite;
@@ -108,7 +107,7 @@ export interface LedgerBreak {
    * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again. In matching, a
    * resolution with an effect is `approved` until it takes effect, and a manual match in force is `matched`.
    */
-  readonly status: 'open' | 'proposed' | 'approved' | 'overridden' | 'resolved' | 'matched' | 'cleared';
+  readonly status: 'open' | 'proposed' | 'approved' | 'resolved' | 'matched' | 'cleared';
   /** The record's key, as text. */
   readonly key: string;
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
@@ -127,8 +126,6 @@ export interface LedgerBreak {
     | 'manual-match';
   /** The values that the banks held when it was last observed. */
   readonly sides: readonly LedgerSide[];
-  /** The number of the override that decided the break, if any. */
-  readonly override: number | null;
   /** The first epoch in which the break was observed. */
   readonly first: number;
   /** The last epoch in which the break was observed. */
@@ -153,16 +150,6 @@ export interface LedgerBreak {
   readonly promises: readonly LedgerPromise[];
 }
 
-/** A change of the overrides, as shown by the seals. */
-export interface OverrideEvent {
-  /** The epoch whose seal shows the change. */
-  readonly epoch: number;
-  /** A description of the change. */
-  readonly text: string;
-  /** Whether the previous epoch's overrides were left out without being reversed. */
-  readonly isLapse: boolean;
-}
-
 /**
  * The result of verifying a ledger.
  * @category Break ledger
@@ -178,8 +165,6 @@ export interface LedgerAudit {
   readonly seals: number;
   /** The number of earlier epochs that have no folder. */
   readonly missing: number;
-  /** The epochs that sealed an override set whose file is missing here, so that it was not checked. */
-  readonly withoutOverrideSet: readonly number[];
   /** The number of entries in the journal. */
   readonly statements: number;
   /**
@@ -189,13 +174,11 @@ export interface LedgerAudit {
   readonly head: string | null;
   /** All promises. A broken promise does not make verification fail. */
   readonly promises: readonly LedgerPromise[];
-  /** The changes of the overrides, in the order of epochs. */
-  readonly overrides: readonly OverrideEvent[];
 }
 
 /**
  * One bank's breaks across epochs, with the signed statements about them. If two programs append at once, one
- * fails. In bilateral matching, periods take the place of epochs, and there are no promises or overrides.
+ * fails. In bilateral matching, periods take the place of epochs, and there are no promises.
  * @category Break ledger
  * @experimental
  */
@@ -240,23 +223,7 @@ export interface BreakLedger {
   /** Returns all promises, ordered by the epoch in which they are due. */
   promises(): LedgerPromise[];
   /**
-   * Returns the override set that was sealed last, or null if none was.
-   * @throws `INPUT_UNREADABLE`, also if this bank lacks its file
-   */
-  lastOverrideSet(): OverrideSet | null;
-  /**
-   * Stores an override set for the next epochs. Returns false, and stores nothing, if too few banks have
-   * signed it.
-   * @throws `OUTPUT_FAILED`
-   */
-  offer(overrideSet: OverrideSet): boolean;
-  /**
-   * Returns the stored override sets, to pass to the next epoch. An unreadable file is reported to `onFault`
-   * and skipped.
-   */
-  offered(onFault: (error: unknown) => void): OverrideSet[];
-  /**
-   * Verifies all seals, the links between them and their override sets. The list of breaks is not verified:
+   * Verifies all seals and the links between them. The list of breaks is not verified:
    * it comes from the host.
    * @throws `SEAL_…`, `LEDGER_REFUSED`
    */

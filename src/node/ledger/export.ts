@@ -23,7 +23,6 @@ const SCALAR_COLUMNS = [
   'comment',
   'proposer',
   'approver',
-  'override',
   'effect',
 ] as const;
 

@@ -1,6 +1,6 @@
 /**
  * The break ledger tracks a bank's breaks across epochs and records the work on them: assignments,
- * resolutions that need a proposer and an approver, promises to fix a record, and overrides. It is derived
+ * resolutions that need a proposer and an approver, and promises to fix a record. It is derived
  * entirely from files: the result folders of sealed epochs, and a hash-chained journal of signed statements.
  * In bilateral matching, periods take the place of epochs: see `period-breaks.ts`.
  */
@@ -26,7 +26,7 @@ import { jsonText } from '../../report/files/formats.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { readInput, readJson } from '../../system/input.js';
 import { createFiles } from '../../system/output.js';
-import type { BreakLedger, LedgerAudit, LedgerOptions, OverrideEvent, SignFunction } from './contract.js';
+import type { BreakLedger, LedgerAudit, LedgerOptions, SignFunction } from './contract.js';
 import { epochFolders, parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { type BreakWork, LedgerJournal } from './journal.js';
 import {
@@ -40,7 +40,6 @@ import {
   type TrackedBreak,
   trackBreaks,
 } from './observations.js';
-import { OverrideSetStore } from './override-sets.js';
 import {
   manualActionOf,
   matchGroupOf,
@@ -69,15 +68,7 @@ import {
  * The statuses of a break, in the order in which breaks are listed. `cleared` means that the datasets agree
  * again. In matching, a resolution is `approved` until its effect has taken place, and `matched` is a manual match.
  */
-export const STATUSES = [
-  'open',
-  'proposed',
-  'approved',
-  'overridden',
-  'resolved',
-  'matched',
-  'cleared',
-] as const;
+export const STATUSES = ['open', 'proposed', 'approved', 'resolved', 'matched', 'cleared'] as const;
 
 /** Returns whether a break is listed by default. */
 export const isCurrent = ({ status }: BreakRow): boolean => status !== 'cleared' && status !== 'matched';
@@ -144,10 +135,6 @@ export class Ledger {
   /** The word for what {@link epoch} counts. */
   get unit(): 'epoch' | 'period' {
     return this.rules ? 'period' : 'epoch';
-  }
-
-  get overrideSets(): OverrideSetStore {
-    return new OverrideSetStore(this.options, this.manifest, this.options.suite);
   }
 
   /**
@@ -361,8 +348,7 @@ export class Ledger {
     const own = work?.proposal;
     const explanation = own && !own.effect && own.facts === facts && own.epoch >= since ? own : undefined;
     const proposal = this.#effectsByBreak().get(id) ?? explanation;
-    let status: (typeof STATUSES)[number] = shown.override === null ? 'open' : 'overridden';
-    if (shown.class === 'manual-match') status = 'matched';
+    let status: (typeof STATUSES)[number] = shown.class === 'manual-match' ? 'matched' : 'open';
     if (proposal) status = 'proposed';
     if (proposal?.approver) status = proposal.effect ? 'approved' : 'resolved';
     if (times.cleared !== null) status = 'cleared';
@@ -556,49 +542,18 @@ export class Ledger {
   }
 
   /**
-   * Returns every sealed change of the overrides, and every epoch that left out the overrides of the one
-   * before.
-   */
-  overrideEvents(): OverrideEvent[] {
-    const events: OverrideEvent[] = [];
-    let previous: StoredEpoch['seal']['header']['overrides'];
-    for (const [epoch, { seal, manifest }] of this.epochs) {
-      const current = seal.header.overrides;
-      if (!current && previous?.active.length) {
-        const text = `version ${previous.number} lapsed: no input included it, or the manifest changed`;
-        events.push({ epoch, isLapse: true, text });
-      } else if (current && !(previous && equalBytes(previous.contents, current.contents))) {
-        const reversed = previous?.active.filter((number) => !current.active.includes(number)).join(', ');
-        const signers = current.signatures.map(({ bank }) => manifest.banks[bank]?.id).join(', ');
-        const text = `version ${current.number}, signed by ${signers}; active: ${current.active.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`;
-        events.push({ epoch, isLapse: false, text });
-      }
-      previous = current;
-    }
-    return events;
-  }
-
-  /**
-   * Verifies all seals, the links between them and their override sets. With {@link refresh} this covers
+   * Verifies all seals and the links between them. With {@link refresh} this covers
    * everything that is signed.
    * @throws `SEAL_…`, `LEDGER_REFUSED`
    */
   verify(): LedgerAudit {
     const { suite } = this.options;
     let next: string | undefined;
-    const withoutOverrideSet: number[] = [];
-    for (const [epoch, { folder, manifest, seal }] of this.epochs) {
+    for (const [epoch, { manifest, seal }] of this.epochs) {
       const checked = checkSeal(manifest, seal, suite);
       if (this.epochs.has(epoch - 1) && checked.parent !== next)
         ledgerError(`epoch ${epoch} does not follow the one before`);
       next = checked.next;
-      const file = join(folder, 'overrides.json');
-      const stored =
-        existsSync(file) && new OverrideSetStore(this.options, manifest, suite).read(file).version;
-      const sealed = seal.header.overrides;
-      if (sealed && !stored) withoutOverrideSet.push(epoch);
-      if (stored && !(sealed && equalBytes(stored.contents, sealed.contents)))
-        ledgerError(`${file} is not the override set that was sealed`);
     }
     let seals = this.epochs.size;
     for (const [period, { folder }] of this.#periods) {
@@ -613,11 +568,9 @@ export class Ledger {
       seals,
       // Epochs are numbered from 0, and periods from 1.
       missing: Math.max(0, this.epoch + (this.rules ? 0 : 1) - seals),
-      withoutOverrideSet,
       statements: this.journal.length,
       head: this.journal.head,
       promises: this.promises(),
-      overrides: this.overrideEvents(),
     };
   }
 }
@@ -649,9 +602,6 @@ export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
     promise: (id, due, sign) => ledger.promise(id, due, sign),
     adopt: (text) => ledger.adopt(parseJsonAs(signedShape, text, 'the promise')),
     promises: () => ledger.promises(),
-    lastOverrideSet: () => ledger.overrideSets.last(),
-    offer: (overrideSet) => ledger.overrideSets.offer(overrideSet),
-    offered: (onFault) => ledger.overrideSets.offered(onFault),
     verify: () => ledger.verify(),
   };
 }

@@ -5,19 +5,15 @@ import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { rowDigests } from '../../data/base/numbered-claims.js';
-import { keyElementOf } from '../../data/oprf/wire-record.js';
-import { keyDigest } from '../../data/records/record.js';
 import { BREAK_KINDS } from '../../matching/open-items.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { DraftHeader } from '../../protocol/proposal/draft.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
-import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { URGENCY } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
-import { overrideSetDocument } from './override-sets.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'sightings.json';
@@ -43,11 +39,6 @@ export const observationShape = v.object({
     key: hex32,
     /** The digest of this bank's record, if it has one. */
     own: v.nullable(hex32),
-    /**
-     * The key's plain digest and its OPRF element. Present if `key` and `own` are OPRF outputs and the
-     * element is known to be correct.
-     */
-    opening: v.optional(v.tuple([hex32, hex32])),
     /** In matching: the rows of both banks, unredacted, and the period in which the oldest was first seen. */
     rows: v.optional(v.string()),
     first: v.optional(naturalNumber),
@@ -56,7 +47,6 @@ export const observationShape = v.object({
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
   field: v.string(),
   class: v.picklist(BREAK_CLASSES),
-  override: v.nullable(naturalNumber),
   sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
 });
 
@@ -99,12 +89,9 @@ export function ledgerFiles(
         ...proof,
       }),
     );
-    const overrideSet = overrideSetIn(draft);
-    if (overrideSet) files.set('overrides.json', jsonText(overrideSetDocument(manifest, overrideSet)));
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
-  const decided = new Set(manifest.oprf && outcome.explanations.map((each) => toHex(each.keyDigest)));
   const redactor = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
@@ -124,8 +111,6 @@ export function ledgerFiles(
     );
     const facts = [found.state, plain.agreed, sides.sort()];
     const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
-    const vouched = own ?? (decided.has(toHex(found.entry.keyDigest)) ? found.entry : null);
-    const element = vouched && keyElementOf(vouched).oprfElement;
     return [
       {
         secret: {
@@ -133,12 +118,10 @@ export function ledgerFiles(
           facts: sha256Hex(JSON.stringify(facts)),
           key: toHex(found.entry.keyDigest),
           own: own ? toHex(own.digest) : null,
-          ...(element && { opening: [toHex(keyDigest(schema, vouched.values)), toHex(element)] }),
         },
         key: shown.keyText!,
         field,
         class: found.state,
-        override: found.override ?? null,
         sides: shown.sides.map(({ banks, holds, value }) => ({ banks: [...banks], holds, value })),
       },
     ];

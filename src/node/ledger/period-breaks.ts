@@ -84,7 +84,6 @@ function observe(
     key: `${other}: ${summary.join(', ')}`,
     field: differences.map((field) => rules.fields[field]!.name).join(', ') || holders,
     class: kind,
-    override: null,
     sides: [...ours.map(({ values }) => values).map(sideWith(bank)), ...theirs.map(sideWith(other))],
   };
 }

@@ -84,7 +84,7 @@ export function judgePromise(
  * Returns whether two manifests have the same OPRF key, or none. With the same schema, keys and records then
  * have the same digests.
  */
-export const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
+const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /**

@@ -9,7 +9,6 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { promiseText, sideTexts } from '../ledger/export.js';
 import { actionText } from '../ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../ledger/ledger.js';
-import { overrideSetSummary, overrideText } from '../ledger/override-sets.js';
 import { type Effect, STATEMENT_PREFIX } from '../ledger/statements.js';
 import { badge, remark, table } from './components.js';
 
@@ -26,7 +25,6 @@ const TONES = {
   proposed: 'odd',
   approved: 'soft',
   matched: 'good',
-  overridden: 'soft',
   resolved: 'good',
   cleared: 'good',
   pending: 'soft',
@@ -47,22 +45,6 @@ function cachedRows(ledger: Ledger): BreakRow[] {
   return rowCache.get(ledger)!.lines;
 }
 
-function overridesPart(ledger: Ledger): Html | '' {
-  const events = ledger.overrideEvents().slice(-5).reverse();
-  if (!events[0]) return '';
-  let active: string[] = [];
-  try {
-    const overrideSet = !events[0].isLapse && ledger.overrideSets.last();
-    if (overrideSet)
-      active = overrideSetSummary(ledger.manifest, overrideSet).overrides.map(
-        (each) => `Override ${overrideText(each)}`,
-      );
-  } catch (error) {
-    active = [failureLine(error)];
-  }
-  return html`<h3>Overrides</h3><div class="${events[0].isLapse ? 'callout' : ''}">${bulletList([...active, ...events.map(({ epoch, text }) => `Epoch ${epoch}: ${text}`)])}</div>`;
-}
-
 /**
  * Renders the ledger's section.
  * @param query `status` filters the breaks, and `skip` is the number of rows before the first one shown
@@ -80,7 +62,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       return wanted === 'current' ? isCurrent(line) : line.status === wanted;
     });
   const isMatching = ledger.rules !== null;
-  const unused = isMatching ? ['overridden', 'promised'] : ['approved', 'matched'];
+  const unused = isMatching ? ['promised'] : ['approved', 'matched'];
   const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unused.includes(each));
   const chosen = query.get('status') ?? 'current';
   const lines = having(chosen);
@@ -113,7 +95,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
 <div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
 <div>${rows.length > 0 ? table('The ledger of breaks', [isMatching ? 'Row' : 'Key', 'Field', 'Class', 'Status', `Age (${ledger.unit}s)`, 'Owner', 'Reason', isMatching ? 'Effect' : 'Promise'], rows) : remark('There are none.')}</div>
 <div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
-<div>${ledger.unnamed > 0 ? remark(`Not listed, as ${isMatching ? 'there are too many (see breaks.csv)' : 'this bank may not know their keys'}: ${ledger.unnamed}.`) : ''}</div>${overridesPart(ledger)}`;
+<div>${ledger.unnamed > 0 ? remark(`Not listed, as ${isMatching ? 'there are too many (see breaks.csv)' : 'this bank may not know their keys'}: ${ledger.unnamed}.`) : ''}</div>`;
 }
 
 /** Renders the breaks that can be ticked for a manual match. */

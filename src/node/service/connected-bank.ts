@@ -4,13 +4,10 @@
  */
 
 import { join } from 'node:path';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
-import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { usageError } from '../../system/errors.js';
 import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
@@ -18,7 +15,6 @@ import { Node } from '../host/node.js';
 import { RemoteSignerNode } from '../host/remote-signer-node.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
-import { OverrideSetStore } from '../ledger/override-sets.js';
 import { libp2pTransport, loadLibp2p } from '../libp2p/transport.js';
 import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
@@ -36,7 +32,7 @@ import {
 } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
-import { errorFields, type NodeLog } from './logger.js';
+import { errorFields } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import { openForwarding } from './reconfiguration.js';
 import { RecordsFile } from './records-file.js';
@@ -153,18 +149,11 @@ export async function openConnectedBank(
     collectors.push(
       new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
     );
-    const overrides = new OverrideProvider(
-      new OverrideSetStore(config, manifest, setup.suite),
-      dependencies.log,
-    );
     const transports = (config.replication || setup.machine) && shareTransport(transport);
     const common = {
       manifest,
       transport: transports?.epochs ?? transport,
-      onOutput: (event: Output) => {
-        if (event.type === 'sealed') overrides.onSealed(event);
-        session.onOutput(event);
-      },
+      onOutput: (event: Output) => session.onOutput(event),
       onFailure: dependencies.fail,
     };
     // A bank that has run epochs and now turns replication on states `new` for the replica alone.
@@ -275,8 +264,7 @@ export async function openConnectedBank(
         return node.next.epoch === epoch ? node.base : null;
       },
       pruneBases: (before) => node.pruneBases(before),
-      reconcile: (records, options) =>
-        node.reconcile(records, { ...options, overrideSets: overrides.offers() }),
+      reconcile: (records, options) => node.reconcile(records, options),
       signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
       withdraw: async (epoch, run) => node.withdraw(epoch, run),
       catchUp: async () => node.catchUp(),
@@ -407,49 +395,5 @@ function onLinkEvent(event: LinkEvent, session: Session, { log, monitor }: Sessi
     // The transport has already merged repeated refusals, so this is not throttled.
     const reason = cause === undefined ? LINK_REFUSALS[code] : `${LINK_REFUSALS[code]}: ${cause}`;
     log.write('warn', 'link refused', { peer, address, count, code, reason });
-  }
-}
-
-/**
- * Supplies a bank with its override sets, stores those that are sealed, and warns if a seal ignores the
- * latest one offered.
- */
-class OverrideProvider {
-  #offered: OverrideSet[] = [];
-
-  constructor(
-    private readonly store: OverrideSetStore,
-    private readonly log: NodeLog,
-  ) {}
-
-  /** Returns the override sets to offer in the epoch that begins. */
-  offers(): OverrideSet[] {
-    this.#offered = this.store.offered((error) =>
-      this.log.alert('error', 'overrides unreadable', { code: errorFields(error).code }),
-    );
-    return this.#offered;
-  }
-
-  /**
-   * Checks and stores the sealed override set. A failure to store it is only logged, because the bank has it
-   * in memory and the other banks have it too.
-   */
-  onSealed({ epoch, seal, draft }: SealedOutput): void {
-    const sealed = seal.header.overrides;
-    const offered = this.#offered.splice(0).at(-1)?.version;
-    if (
-      offered &&
-      (!sealed ||
-        (offered.number >= sealed.number &&
-          epoch <= offered.until &&
-          !equalBytes(offered.contents, sealed.contents)))
-    )
-      this.log.alert('warn', 'overrides passed over', { epoch, version: offered.number });
-    try {
-      const overrideSet = draft && overrideSetIn(draft);
-      if (overrideSet) this.store.offer(overrideSet);
-    } catch (error) {
-      this.log.alert('error', 'overrides not kept', { epoch, code: errorFields(error).code });
-    }
   }
 }

@@ -135,8 +135,8 @@ export function epochService({
           case 'oprf-status':
             return expectOprf(node.oprf).status();
           case 'reconcile': {
-            const { claims, epoch, run, overrideSets } = request;
-            const options = { overrideSets, ...(run !== null && { run }), ...(epoch !== null && { epoch }) };
+            const { claims, epoch, run } = request;
+            const options = { ...(run !== null && { run }), ...(epoch !== null && { epoch }) };
             // A call that is refused as busy must not replace the one that a reconnecting host waits for.
             const isRefused = node.isBusyFor(options);
             const sealed = node.reconcile(claimsIn(claims), options).then(forHost);

@@ -10,14 +10,12 @@ import {
   u16,
   u53,
   varint,
-  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { firstSchedule, nextSchedule } from '../../crypto/hashes/leader-schedule.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import type { Suite } from '../signing/suite.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
-import { type OverrideSetId, overrideSetIdCodec } from './override-set.js';
 
 /**
  * A bank's position in the chain of sealed epochs. Every honest bank computes the same state from the same seals.
@@ -45,8 +43,6 @@ export interface ChainState {
    * against which a bank claims all its records.
    */
   readonly base: BaseSummary | null;
-  /** @internal The last sealed version of the override set, if any. No earlier version can apply again. */
-  readonly overrides?: OverrideSetId;
 }
 
 /** The state against which a message or a sealed epoch is verified. */
@@ -67,18 +63,14 @@ export const baseSummaryCodec: Codec<BaseSummary> = struct<BaseSummary>({
 });
 
 /** The strict codec of a chain state, for hosts that store it. Decoding does not verify the state. */
-export const chainCodec: Codec<ChainState> = withOptionalMember<ChainState, 'overrides'>(
-  'overrides',
-  overrideSetIdCodec,
-  struct<Omit<ChainState, 'overrides'>>({
-    epoch: u53,
-    parent: fixed(32, 'parent'),
-    seed: fixed(32, 'seed'),
-    schedule: list(u16, MAX_BANKS, 'schedule'),
-    disclosurePenalties: list(u53, MAX_BANKS, 'owed'),
-    base: nullable(baseSummaryCodec),
-  }),
-);
+export const chainCodec: Codec<ChainState> = struct<ChainState>({
+  epoch: u53,
+  parent: fixed(32, 'parent'),
+  seed: fixed(32, 'seed'),
+  schedule: list(u16, MAX_BANKS, 'schedule'),
+  disclosurePenalties: list(u53, MAX_BANKS, 'owed'),
+  base: nullable(baseSummaryCodec),
+});
 
 /**
  * Encodes a chain state for the host to store.
@@ -146,8 +138,6 @@ export interface ChainLink {
   readonly unopened: readonly number[];
   /** The base of the next epoch. It is null or omitted for the empty one. */
   readonly base?: BaseSummary | null;
-  /** The version of the override set in the agreed draft, if it has one. */
-  readonly overrides?: OverrideSetId | undefined;
 }
 
 /** Returns the part of a penalty that remains in the next epoch: seven eighths, rounded down. */
@@ -166,7 +156,6 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
   const epoch = chain.epoch + 1;
   const { seed, schedule } = nextSchedule(chain.schedule, link.view, epoch, link.leaderOutput);
   const unopened = new Map(link.inputs.map((bank, place) => [bank, link.unopened[place]!]));
-  const overrides = link.overrides ?? chain.overrides;
   return {
     epoch,
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
@@ -176,7 +165,6 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
       (penalty, bank) => decayed(penalty) + (unopened.get(bank) ?? 0),
     ),
     base: link.base ?? null,
-    ...(overrides && { overrides }),
   };
 }
 

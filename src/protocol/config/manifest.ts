@@ -1,7 +1,7 @@
 /**
  * The manifest: the signed configuration of a consortium, with its banks, their keys, f, the schema and the
  * parameters. The rest of this folder has the parts of a manifest, the setup that creates one, and the state
- * that carries over from epoch to epoch (the chain and the override set).
+ * that carries over from epoch to epoch (the chain).
  */
 
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';

@@ -33,7 +33,7 @@ import {
   type SlicesHeader,
   slicesHeaderCodec,
 } from '../dispersal/slice-header.js';
-import { bareCommitmentCodec, type SignedCommitment } from '../proposal/commitment.js';
+import { type SignedCommitment, signedCommitmentCodec } from '../proposal/commitment.js';
 import type { StatementType } from '../signing/statement.js';
 import { type SignedStatement, signedStatementCodec } from './signed-statement.js';
 
@@ -106,7 +106,7 @@ export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
 const dealerFields = {
   accused: u16,
   slices: struct<SignedSlices>({ header: slicesHeaderCodec, signature: fixed(64, 'signature') }),
-  commitment: bareCommitmentCodec,
+  commitment: signedCommitmentCodec,
 };
 
 /** The canonical encoding of {@link BadShares}, without its kind. */

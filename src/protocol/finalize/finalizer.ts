@@ -25,7 +25,7 @@ import type { EpochContext } from '../context.js';
 import { MISSING_TIMER, SliceReconstructor } from '../dispersal/slice-reconstructor.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { Evidence } from '../evidence/format.js';
-import { type DecodedDraft, decodeDraft, overridesUnder } from '../proposal/decoded-draft.js';
+import { type DecodedDraft, decodeDraft } from '../proposal/decoded-draft.js';
 import type { AgreedSlices } from '../proposal/draft.js';
 import { oprfResultSalt, type ProposalContents, resultSalt } from '../proposal/draft.js';
 import { verifyDraftProofs } from '../proposal/new-view.js';
@@ -384,7 +384,6 @@ export class Finalizer {
       versions,
       unopened: unopenedBy(read, versions),
       statistics: hasUnprovenSummand ? null : reconstructor.statistics(),
-      ...overridesUnder(this.context, read),
       local,
       self: column < 0 ? null : column,
       salt: manifest.oprf

@@ -1,22 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  type Codec,
-  encode,
-  fixed,
-  nullable,
-  struct,
-  u16,
-  varint,
-  withOptionalMember,
-} from '../../crypto/encoding/encoding.js';
+import { type Codec, encode, fixed, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { Manifest } from '../config/manifest.js';
-import {
-  type OverrideSet,
-  type OverrideSetId,
-  overrideSetCodec,
-  overrideSetIdCodec,
-} from '../config/override-set.js';
 import { withRun } from '../signing/run.js';
 import { isSignedBy, type Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
@@ -39,19 +24,12 @@ export interface Commitment {
    * The Pedersen vector commitment to the bank's column statistics: a compressed Baby Jubjub point, 32 bytes.
    */
   readonly statistics: Uint8Array;
-  /** The version of the override set that the bank offers, if any. */
-  readonly overrides?: OverrideSetId;
 }
 
 /** A commitment with the bank's signature. */
 export interface SignedCommitment extends Commitment {
   /** The Ed25519 signature over `commitmentStatement`, 64 bytes. */
   readonly signature: Uint8Array;
-  /**
-   * The override set that `overrides` names. It is sent to the leader and appears once in a draft, but never
-   * in evidence. It carries its own signatures.
-   */
-  readonly overrideSet?: OverrideSet;
 }
 
 const fields = {
@@ -62,40 +40,12 @@ const fields = {
   records: varint,
   statistics: fixed(32, 'statistics'),
 };
-export const commitmentCodec = withRun<Commitment>(
-  withOptionalMember<Omit<Commitment, 'run'>, 'overrides'>(
-    'overrides',
-    overrideSetIdCodec,
-    struct<Omit<Commitment, 'run' | 'overrides'>>(fields),
-  ),
-);
-const signatureCodec = fixed(64, 'signature');
-const attachedCodec = nullable(overrideSetCodec);
-
-/**
- * The codec of a signed commitment without its override set. Evidence uses it, because outsiders see
- * evidence.
- */
-export const bareCommitmentCodec: Codec<SignedCommitment> = {
-  write(writer, commitment) {
-    commitmentCodec.write(writer, commitment);
-    signatureCodec.write(writer, commitment.signature);
-  },
-  read: (reader) => ({ ...commitmentCodec.read(reader), signature: signatureCodec.read(reader) }),
-};
+export const commitmentCodec = withRun<Commitment>(struct<Omit<Commitment, 'run'>>(fields));
 
 /** The strict codec of a signed commitment. */
-export const signedCommitmentCodec: Codec<SignedCommitment> = {
-  write(writer, commitment) {
-    bareCommitmentCodec.write(writer, commitment);
-    if (commitment.overrides) attachedCodec.write(writer, commitment.overrideSet ?? null);
-  },
-  read(reader) {
-    const bare = bareCommitmentCodec.read(reader);
-    const overrideSet = bare.overrides && attachedCodec.read(reader);
-    return overrideSet ? { ...bare, overrideSet } : bare;
-  },
-};
+export const signedCommitmentCodec: Codec<SignedCommitment> = withRun<SignedCommitment>(
+  struct<Omit<SignedCommitment, 'run'>>({ ...fields, signature: fixed(64, 'signature') }),
+);
 
 /** Returns the statement that a bank signs for its commitment. */
 export function commitmentStatement(commitment: Commitment): Statement {

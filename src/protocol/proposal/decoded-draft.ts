@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base, BaseRow } from '../../data/base/base.js';
@@ -11,9 +11,6 @@ import {
   type TableRule,
 } from '../../data/conflict/conflict.js';
 import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
-import { readOverride } from '../../data/outcome/override.js';
-import type { ReconcileRequest } from '../../data/outcome/request.js';
-import { keyDigest } from '../../data/records/record.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
@@ -21,7 +18,6 @@ import type { Claims } from '../dispersal/slice-header.js';
 import type { SignedCommitment } from './commitment.js';
 import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
 import type { VerifiedNewView } from './new-view.js';
-import { overrideSetIn } from './overrides.js';
 
 /**
  * A draft with its decoded conflict table and everything that follows from it. It is not yet validated: see
@@ -106,31 +102,6 @@ export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: 
 /** Returns the commitment of one of the draft's inputs. */
 export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommitment {
   return draft.commitments[draft.header.inputs.indexOf(bank)]!;
-}
-
-/**
- * Returns the overrides that apply under a draft, each indexed by the conflict-table row of its key. The
- * result is empty if the draft has no override set.
- */
-export function overridesUnder(
-  { manifest, own }: EpochContext,
-  { draft, newView, rows }: DecodedDraft,
-): Pick<ReconcileRequest, 'overrides'> {
-  const { key } = own.keyed(newView.sketchKey);
-  const placed = overrideSetIn(draft)?.overrides.flatMap((override) => {
-    const { keyDigest: digest, values } = readOverride(manifest.schema, override);
-    const baseRow = own.base.find(
-      keyDigest(
-        manifest.schema,
-        values.map((value) => value ?? null),
-      ),
-    );
-    // Under the `private` profile, an override with a wrong OPRF element names no key.
-    if (baseRow && !equalBytes(baseRow.keyDigest, digest)) return [];
-    const row = rows.get(toHex(baseRow ? key.baseRowId(baseRow.number) : key.keyId(digest)));
-    return row ? [[row, override] as const] : [];
-  });
-  return placed ? { overrides: new Map(placed) } : {};
 }
 
 /** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */

@@ -31,7 +31,6 @@ import {
 } from './draft.js';
 import { areInclusionRequestsBounded, differencesInRows, type InclusionTracker } from './inclusion.js';
 import { isMadeUnder, type VerifiedNewView } from './new-view.js';
-import { hasRightOverrides } from './overrides.js';
 
 /** The reasons why a draft is not attested. */
 export type DraftRefusal =
@@ -48,7 +47,6 @@ export type DraftRefusal =
   | 'column-wrong'
   | 'common-root-wrong'
   | 'symbols-wrong'
-  | 'overrides-wrong'
   | 'inclusion-request-wrong';
 
 /**
@@ -87,7 +85,6 @@ export function checkDraft(
       return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
-  if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
   if (!decoded) return 'table-malformed';
   const partial = isPartial(manifest, header.inputs);
   if (draft.symbols.length > (partial ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';

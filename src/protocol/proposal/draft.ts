@@ -9,7 +9,6 @@ import {
   struct,
   u16,
   varint,
-  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -19,7 +18,6 @@ import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { type OverrideSetVersion, overrideSetVersionCodec } from '../config/override-set.js';
 import { withRun } from '../signing/run.js';
 import { type Slot, shortSlotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
@@ -65,8 +63,6 @@ export interface DraftHeader {
   readonly commitments: Uint8Array;
   /** The salted digest of the draft's `symbols`, which are empty unless the draft is partial. */
   readonly symbols: Uint8Array;
-  /** The version of the override set that applies in this epoch, if any. */
-  readonly overrides?: OverrideSetVersion;
 }
 
 /**
@@ -128,7 +124,7 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 }
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
-  const plain = struct<Omit<DraftHeader, 'run' | 'overrides'>>({
+  const plain = struct<Omit<DraftHeader, 'run'>>({
     epoch: varint,
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
@@ -142,9 +138,7 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
   });
-  return withRun<DraftHeader>(
-    withOptionalMember<Omit<DraftHeader, 'run'>, 'overrides'>('overrides', overrideSetVersionCodec, plain),
-  );
+  return withRun<DraftHeader>(plain);
 }
 
 export function draftCodec(banks: number): Codec<DraftProposal> {

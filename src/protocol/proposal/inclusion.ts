@@ -43,7 +43,6 @@ import {
 } from './commitment.js';
 import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
 import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from './draft.js';
-import { isValidOffer } from './overrides.js';
 import { addSymbols } from './sketch-exchange.js';
 
 /** A well-formed inclusion request, with the differences between its sender's records and this bank's. */
@@ -187,7 +186,6 @@ export class InclusionTracker {
     if (runOf(commitment) !== own.run) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
-    if (!isValidOffer(this.context, commitment)) return false;
     return verifyAndObserve(this.context, bank, inclusionRequestStatement(request), signature);
   }
 

@@ -51,7 +51,6 @@ import {
   type VerifiedNewView,
   verifyViewProofs,
 } from './new-view.js';
-import { isValidOffer, overrideSetIn, withOneOverrideSet } from './overrides.js';
 import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from './sketch-exchange.js';
 
 /** Fires when commitments or parts of sketches are overdue. */
@@ -154,7 +153,6 @@ export class Proposer {
       return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
-    if (!isValidOffer(this.context, commitment)) return false;
     if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
     // In a view that must repropose a prepared value, a Byzantine bank can forward a different timeout
     // certificate and so make banks send commitments. Ignore them: a new draft would take the slot of the
@@ -414,8 +412,7 @@ class DraftBuilder {
     const included = inputs.filter((bank) => this.#inclusionRequests.has(bank));
     const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
     const common = own.common(this.newView.sketchKey, new Set(rows.keys()));
-    const commitments = withOneOverrideSet(inputs.map((bank) => this.collector.commitment(bank)!));
-    const overrideSet = overrideSetIn({ commitments });
+    const commitments = inputs.map((bank) => this.collector.commitment(bank)!);
     const symbols = isPartial(manifest, inputs)
       ? commonSketch(this.context, { newView: this.newView, rows }).symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
@@ -435,7 +432,6 @@ class DraftBuilder {
       table: tableDigest(salt, encodedTable),
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
-      ...(overrideSet && { overrides: overrideSet.version }),
     };
     return {
       draft: { header, saltProof, commitments, table: encodedTable, symbols },

@@ -1,7 +1,6 @@
 /**
  * The JSON files of manifests and seals. Their member names are part of the file format, so some differ from
- * the names in the code: `rehearsal` is a dry run, `guessing` the OPRF terms, and `edition` the version of an
- * override set.
+ * the names in the code: `rehearsal` is a dry run, and `guessing` the OPRF terms.
  */
 
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
@@ -122,15 +121,6 @@ export interface SealDocument {
   readonly executors: readonly string[];
   /** The accused bank and the kind of fault for each proof in the seal. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
-  /** The override set that applies in this epoch. Omitted if there is none. */
-  readonly overrides?: {
-    /** The version of the override set. */
-    readonly edition: number;
-    /** The numbers of the active overrides. */
-    readonly standing: readonly number[];
-    /** The names of the banks that signed this version. */
-    readonly signers: readonly string[];
-  };
   /** The canonical encoding of the seal, in hexadecimal. */
   readonly canonical: string;
 }
@@ -206,7 +196,6 @@ export function readManifest(document: unknown, suite: SignatureSuite): Manifest
 export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
   const names = (banks: readonly number[]): string[] =>
     banks.map((bank) => manifest.banks[bank]?.id ?? `#${bank}`);
-  const { overrides } = seal.header;
   return {
     format: 'concordat-seal',
     version: 1,
@@ -223,13 +212,6 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
       accused: names([evidence.accused])[0]!,
       kind: evidenceName(evidence),
     })),
-    ...(overrides && {
-      overrides: {
-        edition: overrides.number,
-        standing: overrides.active,
-        signers: names(overrides.signatures.map(({ bank }) => bank)),
-      },
-    }),
     canonical: toHex(encode(sealCodec(manifest.size), seal)),
   };
 }

@@ -15,7 +15,6 @@ import type { BaseSummary } from '../../data/base/base.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
 import { baseSummaryCodec, parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { isCertified } from '../config/override-set.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
 import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
 import {
@@ -199,15 +198,6 @@ export interface VerifiedSeal {
    * fault.
    */
   readonly unopened: readonly UnopenedVersions[];
-  /** The override set under which the result was computed. Omitted if there was none. */
-  readonly overrides?: {
-    /** The version of the override set. */
-    readonly version: number;
-    /** The numbers of the active overrides. */
-    readonly standing: readonly number[];
-    /** The names of the banks that signed this version. */
-    readonly signers: readonly string[];
-  };
   /** The banks that the seal proves faulty, each with the kind of fault, such as `two-commitments` or `bad-slices`. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
 }
@@ -231,8 +221,6 @@ export function checkSealWith(
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'schedule' }, 'the schedule does not list every bank once');
   if (header.inputs.length < manifest.quorum)
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'inputs' }, 'fewer inputs than a quorum');
-  if (header.overrides && !isCertified(manifest, suite, header.overrides))
-    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'overrides' }, 'too few banks signed the overrides');
   const { agreed } = seal;
   const dealers = agreed.holdings.map(({ dealer }) => dealer);
   if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))
@@ -278,13 +266,6 @@ export function checkSealWith(
     dealers: names(dealers),
     signers: names(commit.signers),
     executors: names(seal.executors),
-    ...(header.overrides && {
-      overrides: {
-        version: header.overrides.number,
-        standing: header.overrides.active,
-        signers: names(header.overrides.signatures.map(({ bank }) => bank)),
-      },
-    }),
     unopened: names(header.inputs).flatMap((bank, column) => {
       const keys = seal.unopened[column]!;
       return keys > 0 ? [{ bank, keys }] : [];

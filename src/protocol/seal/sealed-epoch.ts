@@ -4,7 +4,6 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import { overrideSetId } from '../config/override-set.js';
 import { leaderOutputOf } from '../proposal/new-view.js';
 import { checkSeal } from './check-seal.js';
 import { type Seal, sealCodec } from './seal.js';
@@ -71,8 +70,7 @@ export function chainAfter(
 ): ChainState {
   const { view } = seal.header.slot;
   const { inputs } = seal.header;
-  const overrides = seal.header.overrides && overrideSetId(seal.consortiumId, seal.header.overrides);
-  const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
+  const sealed = { value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
   return nextChain(chain, { ...sealed, leaderOutput, view, inputs, base: baseAfter(manifest, seal) });
 }
 

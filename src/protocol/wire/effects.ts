@@ -6,7 +6,6 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import type { OverrideSet } from '../config/override-set.js';
 import type { Evidence } from '../evidence/format.js';
 import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
@@ -52,11 +51,6 @@ export type Input =
        * time in Unix milliseconds. The default is 0. Only records of one run are reconciled with each other.
        */
       readonly run?: number | undefined;
-      /**
-       * The override sets that the host knows. The bank offers the latest that may apply. After a restart,
-       * include the one that it offered before.
-       */
-      readonly overrideSets?: readonly OverrideSet[] | undefined;
     })
   /**
    * The answer to a `records-request` output, with the `dataset` or the `claims`. If the records are lost, it has
@@ -169,7 +163,7 @@ export type Output =
       readonly epoch: number;
       readonly seal: Seal;
       /**
-       * @internal The agreed draft. It is confidential, because it has the salts and the override set. Missing if the
+       * @internal The agreed draft. It is confidential, because it has the salts. Missing if the
        * bank was offline.
        */
       readonly draft?: DraftProposal;

@@ -77,20 +77,7 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
  */
 export function nameBreak(
   schema: Schema,
-  {
-    id,
-    entry,
-    field: name,
-    about,
-    state,
-    reason,
-    agreed,
-    holders,
-    dissenters,
-    sides,
-    override,
-    support,
-  }: Break,
+  { id, entry, field: name, about, state, reason, agreed, holders, dissenters, sides, support }: Break,
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
   const keyText = entry && formatKey(schema, entry.values);
@@ -111,7 +98,6 @@ export function nameBreak(
     difference: field ? differenceOf(field, f, sides, agreed) : null,
     sides: nameSides(schema, f, sides, holders),
     ...(about && { about }),
-    ...(override !== undefined && { override }),
     ...(row && { agreedRecord: recordOf(schema, row) }),
   };
 }

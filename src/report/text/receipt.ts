@@ -40,16 +40,6 @@ export function describeReceipt(
   ];
   if (undecidedFields.length > 0) facts.push(['Undecided', undecidedFields.join(', ')]);
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
-  if (claim.state === 'present' && claim.override)
-    facts.push([
-      'Override',
-      `number ${claim.override} decided what the banks’ records left open in this row`,
-    ]);
-  if (verified.absentByOverride)
-    facts.push([
-      'Overrides',
-      `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
-    ]);
   if (verified.dryRun) facts.unshift(DRY_RUN_FACT);
   const redacted = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {

@@ -16,16 +16,6 @@ import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';
 
-const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string][] =>
-  overrides
-    ? [
-        [
-          'Overrides',
-          `${grouped(overrides.standing.length)} in version ${overrides.version}, signed by ${listedNames(overrides.signers)}${where}`,
-        ],
-      ]
-    : [];
-
 /** Returns the JSON of a verified seal over partitions. */
 export function partitionsJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
@@ -49,7 +39,6 @@ export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, p
     ['Root', whole.root],
     ['Keys', keysInWords(whole)],
     ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
-    ...whole.seals.flatMap((seal, i) => overrideFacts(seal, ` (partition ${i})`)),
     ['Evidence', accused.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
   ];
@@ -86,7 +75,6 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
     inputs: seal.inputs,
     signers: seal.signers,
     executors: seal.executors,
-    ...(seal.overrides && { overrides: seal.overrides }),
     evidence: seal.evidence,
     ...(manifest.proofs && {
       proofs: { ...proofTermsSummary(manifest.proofs), trusts: PROOF_TRUST_ASSUMPTIONS },
@@ -116,7 +104,6 @@ export function sealLines(
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
-    ...overrideFacts(seal),
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
     ...(manifest.proofs ? PROOF_TRUST_ASSUMPTIONS : []).map((text): [string, string] => ['Trusts', text]),

@@ -4,7 +4,6 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
@@ -42,8 +41,6 @@ export interface BankNodeOptions {
   readonly dataset: Dataset;
   /** Whether the bank does not start the first epoch by itself. */
   readonly sitsOut?: boolean;
-  /** Returns the override sets that the host knows in an epoch. */
-  readonly overrideSets?: (epoch: number) => readonly OverrideSet[] | undefined;
   readonly adversary: Adversary | null;
   /** Computes the result when the core requests it. */
   readonly reconcile: Reconcile;
@@ -199,8 +196,7 @@ export class BankNode extends Host {
     this.#dataset = latest.dataset;
     this.#store.storeRun(latest.run, latest.dataset, this.#bank.neededRuns);
     this.options.onStart?.(epoch, latest.run);
-    const overrideSets = this.options.overrideSets?.(epoch);
-    return { type: 'start', run: latest.run, overrideSets, ...this.#recordsOf(latest.dataset, latest.run) };
+    return { type: 'start', run: latest.run, ...this.#recordsOf(latest.dataset, latest.run) };
   }
 
   /** Returns the records with which the bank takes part in a run: its dataset, or its adversary's false claims. */

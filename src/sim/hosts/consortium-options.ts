@@ -1,7 +1,6 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ChainState } from '../../protocol/config/chain.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import type { ProtocolParameters, VoteRoute } from '../../protocol/config/parameters.js';
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
@@ -130,13 +129,6 @@ export interface SimulatedConsortiumOptions extends ResultRules {
    * not checked. By default every epoch has only run 0.
    */
   readonly runs?: ((epoch: number) => readonly PlannedRun[]) | undefined;
-  /**
-   * Returns the override sets that all hosts know in an epoch. It is called once for each epoch, with the datasets of
-   * the honest banks, which under the private profile have their OPRF elements.
-   */
-  readonly overrideSets?:
-    | ((epoch: number, consortium: Consortium, datasets: readonly Dataset[]) => readonly OverrideSet[])
-    | undefined;
   /**
    * @internal Drops all commit votes of this many first views of each epoch, so that values are locked but
    * not decided. It requires `runs`.

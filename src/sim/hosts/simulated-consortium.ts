@@ -5,7 +5,6 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { OverrideSet } from '../../protocol/config/override-set.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
 import {
   beginRecord,
@@ -71,8 +70,6 @@ export class SimulatedConsortium {
   #current!: RunningEpoch;
   /** The planned runs of the current epoch, with the datasets that the banks commit to. */
   #runs: readonly Required<PlannedRun>[] = [];
-  /** The override sets that the hosts know, by epoch. */
-  readonly #overrideSets = new Map<number, readonly OverrideSet[] | undefined>();
   /** The pairs of honest bank and epoch for which the bank has reported the seal. */
   readonly #reportedSeals = new Set<string>();
   /** The reply to the latest call of `signReconfiguration`. */
@@ -183,7 +180,6 @@ export class SimulatedConsortium {
         mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,
         sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0,
-        overrideSets: (epoch) => this.#overrideSets.get(epoch),
         adversary,
         reconcile: (request) => {
           const outcome = reconcile(request);
@@ -390,8 +386,6 @@ export class SimulatedConsortium {
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
-    const honest = this.#honest().map((bank) => this.#current.datasets[bank]!);
-    this.#overrideSets.set(this.#epoch, this.options.overrideSets?.(this.#epoch, this.consortium, honest));
     this.#runs = (this.options.runs?.(this.#epoch) ?? []).map((planned) => {
       const own = planned.datasets && this.#committed(planned.datasets);
       if (own) this.checker.addRun(planned.run, own);

@@ -8,7 +8,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, GuaranteeChecker, nameKey } from './facts.js';
-import type { GroundTruth, TrueKey } from './ground-truth.js';
+import type { GroundTruth } from './ground-truth.js';
 
 /** The rows of a base, by key digest (hex). */
 type BaseRows = ReadonlyMap<string, BaseRow>;
@@ -200,20 +200,18 @@ export class BaseChecker extends GuaranteeChecker {
         this.alarm('receipts', `tombstone ${number} still proves that keys are absent`);
   }
 
-  /** Checks the rows that are suspended or removed, and that no override has entered the base. */
+  /** Checks the rows that are suspended or removed. */
   #checkSuspensions(next: KnownBase, groundTruth: GroundTruth): void {
     for (const [key, row] of next.rows) {
       const old = this.#base.rows.get(key);
       const truth = groundTruth.keys.get(key);
       if (row.isSuspended && !(old && equalBytes(old.bytes, row.bytes)))
         this.alarm('base', `${nameKey(key)} is suspended without its old record`);
-      if (truth && isAbsent(truth)) this.alarm('base', `${nameKey(key)} is absent, but keeps its row`);
-      if (!row.isSuspended && truth?.override && (truth.closed || !truth.exists))
-        this.alarm('base', `the override of ${nameKey(key)} has entered the base`);
+      if (truth?.exists === false) this.alarm('base', `${nameKey(key)} is absent, but keeps its row`);
     }
     for (const key of this.#base.rows.keys()) {
       const truth = next.rows.has(key) ? undefined : groundTruth.get(key);
-      if (truth && !isAbsent(truth))
+      if (truth && truth.exists !== false)
         this.alarm('base', `${nameKey(key)} is removed although it was not decided to be absent`);
     }
   }
@@ -239,10 +237,6 @@ export class BaseChecker extends GuaranteeChecker {
     return this.#records.has(toHex(withoutOprfElements(this.bases.empty.format, wireRecord)));
   }
 }
-
-/** Returns whether the inputs, or an override in their place, decide that a key does not exist. */
-const isAbsent = ({ exists, override }: TrueKey): boolean =>
-  exists === false || (exists === null && override?.exists === false);
 
 function copyOf(base: Base): KnownBase {
   const rows = new Map<string, BaseRow>();

@@ -149,7 +149,7 @@ function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sid
     const isRight =
       version !== undefined &&
       (about === 'existence'
-        ? (exists ?? subject.truth?.override?.exists) === (version === 0)
+        ? exists === (version === 0)
         : about === 'record'
           ? (keyClass === 'settled' && version !== 0 && `${version}` !== winner) ||
             (own === undefined && isTwin(subject, version))

@@ -1,11 +1,9 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseRow } from '../../data/base/base.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import { type Override, readOverride } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { searchKey } from '../../data/records/key-order.js';
-import type { Value } from '../../data/schema/value.js';
 import { matchRecords } from '../datasets/share-records.js';
 import { type CheckerFacts, nameKey } from './facts.js';
 
@@ -37,10 +35,6 @@ export interface TrueKey extends ExpectedClassification {
   readonly row: ConflictRow | null;
   /** Whether the holder threshold or the disclosure rate limit keeps the key's records from being opened. */
   readonly closed: boolean;
-  /** The agreed override of the key, if the key is disputed and not known to be absent. */
-  readonly override?:
-    | { readonly exists: boolean; readonly values: readonly (Value | undefined)[] }
-    | undefined;
 }
 
 /** The facts that the checker has collected by the end of an epoch. */
@@ -53,8 +47,6 @@ export interface EpochFacts {
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
   /** The number of records by which each bank's rate limit is lowered. The default is 0 for all. */
   readonly penalties?: readonly number[];
-  /** The agreed overrides. There are none by default. */
-  readonly overrides?: readonly Override[];
   /** The rows of the epoch's base, by key digest (hex). There are none by default. */
   readonly base?: ReadonlyMap<string, BaseRow>;
 }
@@ -107,12 +99,6 @@ export class GroundTruth {
       wrong.push('the table shows versions that stay closed');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
-    const overrides = new Map(
-      epoch.overrides?.map((override) => {
-        const { keyDigest, values } = readOverride(facts.schema, override);
-        return [toHex(keyDigest), { exists: override.exists, values }];
-      }),
-    );
     const keys = new Map<string, TrueKey>();
     const counted = inputs.map((bank, place) => (!table || isTrusted[place] ? datasets[bank]! : null));
     this.#inputs = inputs;
@@ -135,7 +121,6 @@ export class GroundTruth {
         wrong.push(`the table closes ${nameKey(key)}, which is settled`);
       // Spreading `standing` would take longer than all the checks above.
       const { class: keyClass, winner, support, exists } = standing;
-      const override = keyClass === 'disputed' && exists !== false ? overrides.get(key) : undefined;
       keys.set(key, {
         class: keyClass,
         winner,
@@ -145,7 +130,6 @@ export class GroundTruth {
         entries,
         row,
         closed,
-        override,
       });
     }
     this.keys = keys;

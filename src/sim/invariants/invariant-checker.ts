@@ -10,10 +10,8 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
-import type { Override } from '../../data/outcome/override.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { epochOf, isEpochMessage, type Message } from '../../protocol/wire/messages.js';
@@ -109,8 +107,6 @@ export class InvariantChecker {
   readonly #responses: ResponseRateChecker;
   readonly #privacy: PrivacyChecker | undefined;
   readonly #bases: BaseChecker | undefined;
-  /** The overrides of the sealed draft. */
-  #overrides: readonly Override[] = [];
 
   /** Creates a checker from facts that no bank knows, such as which banks are honest. */
   constructor(private readonly facts: CheckerFacts) {
@@ -141,7 +137,6 @@ export class InvariantChecker {
     this.#absent = absent;
     this.#privacy?.beginEpoch(epoch, datasets);
     this.#bases?.beginEpoch(epoch);
-    this.#overrides = [];
     this.#previous = this.#ended;
     this.#ended = null;
     this.#epoch = epoch;
@@ -294,7 +289,6 @@ export class InvariantChecker {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      overrides: this.#overrides,
       ...(this.#bases && { base: this.#bases.rows }),
       penalties: penaltiesInEpoch(this.facts, this.#seals, this.#epoch),
     };
@@ -376,7 +370,7 @@ export class InvariantChecker {
     if (!this.isExcused(bank)) this.#timing.onAgreed(bank);
   }
 
-  #onSealed(bank: number, { seal, outcome, inputs, draft }: Extract<Output, { type: 'sealed' }>): void {
+  #onSealed(bank: number, { seal, outcome, inputs }: Extract<Output, { type: 'sealed' }>): void {
     const root = toHex(seal.root);
     for (const [other, earlier] of this.#sealed)
       if (earlier.root !== root) {
@@ -389,7 +383,6 @@ export class InvariantChecker {
     if (!this.isExcused(bank)) this.#timing.onSealed(bank);
     this.#inputs ??= inputs;
     this.#baseRows = seal.base.rows;
-    if (draft) this.#overrides = overrideSetIn(draft)?.overrides ?? [];
     this.#datasets = this.#runs.get(seal.header.run ?? 0) ?? this.#datasets;
   }
 

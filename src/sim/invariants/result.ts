@@ -24,8 +24,7 @@ interface Claim {
  *
  * Unanimous and settled keys must have their winning version. A disputed key that is agreed to exist may be
  * decided by the schema's rules. The check does not recompute these rules; it requires that the honest inputs
- * support the decided value, whatever the Byzantine banks claim. All other keys must be left undecided. An
- * override must fill in exactly what the rules leave open.
+ * support the decided value, whatever the Byzantine banks claim. All other keys must be left undecided.
  *
  * @param keys the ground truth, by key digest (hex)
  * @param inputs the indices of the input banks, in the order of `TrueKey.held`
@@ -46,14 +45,11 @@ export function checkRows(
     const values = decided.get(key);
     const stands =
       !truth.closed && truth.winner !== null ? truth.entries.get(truth.winner)?.values : undefined;
-    const given = truth.override?.exists ? truth.override.values : undefined;
-    if (given?.some((value, f) => value !== undefined && values?.[f] === undefined))
-      faults.push(`ignored the override of ${nameKey(key)}`);
     if (stands) {
       if (!values || values.some((value, i) => value !== stands[i]))
         faults.push(`decided ${nameKey(key)} against the inputs`);
     } else if (!isOpenable(truth) || truth.closed) {
-      if (values?.some((value, f) => value !== given?.[f])) open(key);
+      if (values) open(key);
     } else if (facts.decides !== 'functions') {
       if (values) faults.push(...unsupportedFields(facts, key, truth, inputs, values));
       if (opened) faults.push(...overlookedMajorities(facts, key, truth, inputs, values));
@@ -77,9 +73,7 @@ function unsupportedFields(
     const isKey = schema.keyIndexes.includes(f);
     const right = isKey
       ? claims.some(({ value: own }) => own === value)
-      : value === undefined ||
-        value === truth.override?.values[f] ||
-        isSupported(field, value, claims, faults, ids);
+      : value === undefined || isSupported(field, value, claims, faults, ids);
     return right ? [] : [`decided field ${field.name} of ${nameKey(key)} with a value that no rule allows`];
   });
 }

@@ -11,7 +11,6 @@ export const MIN_BASE_COVERAGE = {
   'a key that returned': 0.2,
   'a suspended row': 0.3,
   'a row that is no longer suspended': 0.2,
-  'an overridden row of the base': 0.05,
   'a reset of the base': 0.05,
   'a fetched base': 0.1,
   'a refused part of a base': 0.005,
@@ -65,7 +64,5 @@ export class BaseCoverage {
       if (after.isSuspended) this.seen.add('a suspended row');
       else if (before?.isSuspended) this.seen.add('a row that is no longer suspended');
     }
-    if (outcome.list.rows.some(({ override, keyDigest }) => override && base.findByDigest(keyDigest)))
-      this.seen.add('an overridden row of the base');
   }
 }

@@ -36,15 +36,15 @@ it('an executor that cannot get the data fetches the base, and signs', () => {
 it.each([
   ['shared', {}],
   ['private', { oprf: { budget: 100, allowance: 100 } }],
-])('a history changes, removes, suspends, overrides and resets rows under the %s profile', (_, profile) => {
+])('a history changes, removes, suspends and resets rows under the %s profile', (_, profile) => {
   const { violations, situations } = campaign.run({
     ...changing,
     ...profile,
     epochs: 5,
     disputed: 0.4,
-    // Most disputes stay closed, which leaves them to the overrides.
+    // Most disputes stay closed, which suspends their rows.
     rateLimit: 2,
-    history: { ...history, overriddenFrom: 1, purgedIn: 3 },
+    history: { ...history, purgedIn: 3 },
   });
   expect(violations).toEqual([]);
   expect([...situations]).toEqual(
@@ -53,7 +53,6 @@ it.each([
       'a removed row',
       'a key that returned',
       'a suspended row',
-      'an overridden row of the base',
       'a reset of the base',
     ]),
   );

@@ -1,20 +1,10 @@
 /**
- * Gives a scenario a history: several epochs on one table, whose keys change, leave, return, and are overridden.
+ * Gives a scenario a history: several epochs on one table, whose keys change, leave and return.
  * Without one, the epochs of the shared profile have unrelated tables and make little use of their bases.
  */
 
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { keyElementOf } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { formatValue } from '../../../src/data/schema/value.js';
-import {
-  nextOverrideSet,
-  type OverrideSet,
-  signOverrideSet,
-} from '../../../src/protocol/config/override-set.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { type History, honestOf, type Scenario } from './scenario.js';
 
@@ -93,7 +83,6 @@ function withChanges(scenario: Scenario, delta: number, random: Random): Scenari
     removed: random.pick([0, 0.1, 0.1, 0.25]),
     lagging: random.pick([0, 0.3, 0.6]),
     ...(random.chance(0.25) && { purgedIn: 1 + random.int(epochs - 2) }),
-    ...(random.chance(0.35) && !scenario.reconfiguration && { overriddenFrom: random.int(epochs - 1) }),
   };
   const byzantine = scenario.byzantine.map((member) => {
     // While an honest bank is down, an extra Byzantine bank must not withhold anything from the epochs.
@@ -145,34 +134,4 @@ export function applyHistory(
     });
   }
   return { ...epochs.at(-1)!, datasets: [...previous!] };
-}
-
-/** Returns an override set, signed by f + 1 banks, for most keys of these datasets. It declares some of them absent. */
-export function drawOverrideSet(
-  { manifest, secrets }: Consortium,
-  datasets: readonly Dataset[],
-  suite: Suite,
-  random: Random,
-): OverrideSet {
-  const { fields, keyIndexes } = manifest.schema;
-  const entries = new Map(
-    datasets.flatMap((each) => each.entries.map((e) => [toHex(e.keyDigest), e] as const)),
-  );
-  const add = [...entries.values()]
-    .filter(() => random.chance(0.7))
-    .map((entry) => {
-      const exists = random.chance(0.7);
-      const cells = fields.map((field, f) =>
-        keyIndexes.includes(f) || (exists && random.chance(0.95))
-          ? formatValue(field, entry.values[f]!)
-          : null,
-      );
-      return { exists, cells, reason: 'other', ...keyElementOf(entry) };
-    });
-  let overrideSet = nextOverrideSet(manifest, null, { add, until: 9, salt: random.bytes(32) });
-  for (const [bank, { identity }] of secrets.slice(0, manifest.faults + 1).entries())
-    overrideSet = signOverrideSet(manifest, null, overrideSet, bank, (digest) =>
-      suite.identity.sign(identity, digest),
-    );
-  return overrideSet;
 }

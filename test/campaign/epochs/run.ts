@@ -1,7 +1,6 @@
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import type { OverrideSet } from '../../../src/protocol/config/override-set.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
@@ -18,7 +17,6 @@ import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
 import { checkCost, costOf } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
-import { drawOverrideSet } from './history.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
@@ -144,7 +142,7 @@ export class EpochCampaign {
   /**
    * Checks what the Byzantine banks cost the others, against the same epochs with only honest banks on links
    * that take all of Δ.
-   * @param options those of the attacked epochs, so that both runs have the same overrides
+   * @param options those of the attacked epochs
    */
   #compare(
     scenario: Scenario,
@@ -174,7 +172,6 @@ export class EpochCampaign {
   ): SimulatedConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     const coverage = new BaseCoverage(this.#situations);
-    let overrideSet: OverrideSet | undefined;
     return {
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
@@ -189,16 +186,6 @@ export class EpochCampaign {
       ...(scenario.farLinks && { startsMs: startsOf(scenario) }),
       runs: scenario.runs && ((epoch) => plannedRuns(scenario, epoch)),
       undecidedViews: scenario.runs && scenario.undecidedViews,
-      overrideSets: (epoch, members, honest) => {
-        if (epoch < (scenario.history?.overriddenFrom ?? Infinity)) return [];
-        overrideSet ??= drawOverrideSet(
-          members,
-          honest,
-          this.#suite,
-          new Random(scenario.seed).fork('overrides'),
-        );
-        return [overrideSet];
-      },
       onOutput: (bank, output) => {
         if (scenario.byzantine.some((each) => each.bank === bank)) return;
         this.#earlierRun ||= output.type === 'records-request';

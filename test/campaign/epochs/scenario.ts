@@ -86,8 +86,6 @@ export interface History {
   readonly lagging: number;
   /** An epoch in which most keys are dropped, so that the next one starts from the empty base. */
   readonly purgedIn?: number;
-  /** The epoch from which the hosts know overrides for most keys. */
-  readonly overriddenFrom?: number;
 }
 
 /** A change of the consortium between two epochs. */

@@ -27,19 +27,16 @@ describe('ten epochs, three teams, 40 breaks', () => {
     return copy;
   };
 
-  it('end with none, a broken promise and a reversed override, and every statement verifies', async () => {
+  it('end with none and a broken promise, and every statement verifies', async () => {
     expect(
       [...printed.matchAll(/(\d+) left, P-139 is (\w+)/g)].map(([, n, status]) => `${n} ${status}`).join(),
-    ).toBe(
-      '40 open,34 open,28 overridden,22 overridden,16 overridden,10 overridden,4 open,1 open,1 open,0 cleared',
-    );
+    ).toBe('40 open,34 open,28 open,22 open,16 open,10 open,4 open,1 open,1 resolved,0 cleared');
     for (const [bank, statements] of Object.entries({ north: 43, south: 43, east: 40 })) {
       const found = JSON.parse((await verified(folder.at(`o/${bank}`))).stdout);
       expect(found).toMatchObject({
         valid: true,
         seals: 10,
         statements,
-        overrides: [{ epoch: 2 }, { epoch: 6, text: expect.stringContaining('reversed: 1') }],
       });
       expect(
         found.promises.map((each: Record<string, string>) => `${each.bank} ${each.verdict}`).sort(),
@@ -63,17 +60,10 @@ describe('ten epochs, three teams, 40 breaks', () => {
       (copy) => edit(copy, `ledger/promises/${readdirSync(copy.at('ledger/promises'))[0]}`, ':3}', ':9}'),
     ],
     ['not the draft that was sealed', 'west', (copy) => swap(copy, 'draft.json')],
-    ['not the override set that was sealed', 'west', (copy) => swap(copy, 'overrides.json')],
   ])('do not verify when tampered with: %s', async (said, bank, tamper) => {
     const copy = copyOf(bank);
     tamper(copy);
     expect(await verified(copy.path)).toMatchObject({ code: 1, stderr: expect.stringContaining(said) });
-  });
-
-  it('say which override sets could not be checked', async () => {
-    const copy = copyOf('west');
-    rmSync(copy.at('results/000003/overrides.json'));
-    expect(JSON.parse((await verified(copy.path)).stdout).withoutOverrideSet).toEqual([3]);
   });
 
   it('keep no promise by losing the epoch in which it was due', async () => {
@@ -109,7 +99,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
 });
 
 it.each(['keystores', 'signers'])(
-  'nodes with %s seal an override, and resolutions take two people',
+  'nodes with %s seal a correction, and resolutions take two people',
   async (kind) => {
     const world = new World();
     const hasSigners = kind === 'signers';
@@ -136,7 +126,7 @@ it.each(['keystores', 'signers'])(
       world.remove();
     });
     const withKeys = (bank: string, line: string) =>
-      hasSigners && /^(policy|promise|override|cosign)/.test(line)
+      hasSigners && /^(policy|promise)/.test(line)
         ? `${line} --keystore ${bank}/keystore.json --password-file password`
         : line;
     const attempt = (bank: string, line: string) =>
@@ -227,34 +217,23 @@ it.each(['keystores', 'signers'])(
       /^(?!.*<i>).*cy: comment/,
     );
 
-    await said('a', 'override k=1 v=x --reason other --out one.json');
-    await refusal('cosign one.json --within 9', 'held back until epoch 10');
-    await refusal('override k=2 v=e\u0301 --reason other --out odd.json', 'as the schema normalises');
-    await refusal('adopt one.json', '2 banks must sign');
-    await refusal(
-      `cosign ${world.write('false.json', world.text('one.json').replace('"x"', '"y"'))}`,
-      'do not match "canonical"',
-    );
-    await said('d', 'cosign one.json');
-    expect(await epoch(1)).toContain('1,x\n');
+    expect(await epoch(1)).toContain('1,\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
-    expect(await said('c', 'list')).toMatch(/overridden.*broken/);
+    expect(await said('c', 'list')).toMatch(/open.*broken/);
     const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
     await until(
       () =>
         existsSync(world.at('d/results/000001.signers.json')) &&
         world.json('d/results/000001.signers.json').signatures!.length > 1,
     );
-    expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
-    expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
+    expect((await run('receipt d/results/000001 --key 2')).stderr).toBe('');
+    expect(await run('verify --receipt receipt.json')).toMatchObject({ code: 0, stderr: '' });
     const exportTo = (out: string) =>
       concordat(world.path, 'export', '--config', 'd/node.json', '--out', out);
     expect((await exportTo('d/results/000000')).stderr).toContain('would be overwritten');
     const exported = await exportTo('table');
     expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
-    expect((await run('verify table/seal.json --result table/reconciled.csv')).stdout).toMatch(
-      /Overrides +1 in version 1/,
-    );
+    expect((await run('verify table/seal.json --result table/reconciled.csv')).code).toBe(0);
     const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
     (await ledger.refresh()).adopt(
       signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
@@ -268,17 +247,12 @@ it.each(['keystores', 'signers'])(
     await world.halt();
     await world.start('abcd');
     writeDataset('a', 'worse');
-    expect(await epoch(2)).toContain('1,x\n');
+    expect(await epoch(2)).toContain('1,\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, open');
-    await said('b', 'reverse 1 --out two.json');
-    await refusal('cosign two.json', '--reverses 1 to agree');
-    await refusal('override k=2 v=z --reason other --out two.json', 'has not signed');
-    await said('c', 'cosign two.json --reverses 1');
-    expect(await epoch(3)).toContain('1,\n');
-    await refusal('cosign one.json', 'does not follow');
-    expect(await said('a', 'verify')).toContain(
-      'epoch 3: version 2, signed by b, c; active: none; reversed: 1',
-    );
+    for (const bank of 'cd') world.write(`${bank}/data.csv`, 'k,v\n1,x\n2,z\n');
+    expect(await epoch(3)).toContain('1,x\n');
+    expect(await said('a', `show ${split}`)).toContain('unresolved, cleared');
+    expect(await said('a', 'verify')).toContain('4 seals');
     await said('a', 'export all.csv');
     expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
 
@@ -291,6 +265,6 @@ it.each(['keystores', 'signers'])(
     expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
       expect.objectContaining({ key: '2', last: 3, age: 5 }),
     );
-    expect(world.lines.filter(({ msg }) => /^overrides|^evidence/.test(String(msg)))).toEqual([]);
+    expect(world.lines.filter(({ msg }) => /^evidence/.test(String(msg)))).toEqual([]);
   },
 );

@@ -5,7 +5,6 @@ import type { Base } from '../../../src/data/base/base.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import type { Override } from '../../../src/data/outcome/override.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { keyDigest } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -26,7 +25,7 @@ export const digestOf = (key: number): Uint8Array => keyDigest(schema, [BigInt(k
 /** What each bank holds of one key in one epoch (a number for the two values, or null), and what is done about it. */
 export interface KeyState {
   readonly held: readonly (number | null)[];
-  readonly treatment?: 'closed' | 'override' | 'override-absent' | undefined;
+  readonly treatment?: 'closed' | undefined;
 }
 
 const anyHolding = fc.option(fc.nat(5), { freq: 4 });
@@ -36,7 +35,7 @@ const anyState = fc.record<KeyState>({
     fc.tuple(anyHolding, anyHolding).map(([most, one]) => [one, most, most, most]),
     fc.tuple(anyHolding, anyHolding, anyHolding, anyHolding),
   ),
-  treatment: fc.constantFrom(undefined, undefined, 'closed', 'override', 'override-absent'),
+  treatment: fc.constantFrom(undefined, undefined, 'closed'),
 });
 
 /** The states of all keys in each epoch. About half of the keys stay as they were. */
@@ -60,16 +59,12 @@ export function requestFor(states: readonly KeyState[], base?: Base): ReconcileR
   );
   const request = requestOf(schema, 1, tables, { opened: () => true, ...(base && { base }) });
   const closed = new Map<ConflictRow, 'rate-limit'>();
-  const overrides = new Map<ConflictRow, Override>();
   for (const [key, { treatment }] of states.entries()) {
     const id = keyIdUnder(request.idKey, digestOf(key));
     const row = request.table.rows.find((each) => equalBytes(each.id, id));
-    if (!row || !treatment) continue;
-    const override = { number: key + 1, cells: [`${key}`, '9', '9'], reason: 'checked' };
-    if (treatment === 'closed') closed.set(row, 'rate-limit');
-    else overrides.set(row, { ...override, exists: treatment === 'override' });
+    if (row && treatment === 'closed') closed.set(row, 'rate-limit');
   }
-  return { ...request, closed, overrides };
+  return { ...request, closed };
 }
 
 /** Reconciles each epoch on the base of the one before. */

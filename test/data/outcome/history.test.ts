@@ -29,9 +29,7 @@ describe('over random histories, a result on a base', () => {
     const counts = [
       all.filter(({ list }) => list.undecidedIds.length > 0),
       all.filter(({ list }) => list.undecidedRows.length > 0),
-      all.filter(({ list }) => list.rows.some(({ override }) => override)),
       all.filter(({ list }) => list.rows.some(({ values }) => values.includes(undefined))),
-      all.filter(({ list }) => list.absentByOverride > 0),
       all.filter(({ base }) => base.summary.leaves > base.summary.rows + 1),
     ].map(({ length }) => length);
     expect(counts).not.toContain(0);
@@ -41,7 +39,6 @@ describe('over random histories, a result on a base', () => {
     const visible = (outcome: Outcome) => ({
       rows: sortedRows(outcome),
       undecided: outcome.list.undecidedIds.length + outcome.list.undecidedRows.length,
-      absentByOverride: outcome.list.absentByOverride,
       breaks: outcome.breaks,
       explanations: outcome.explanations,
       totals: outcome.totals,

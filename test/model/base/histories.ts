@@ -24,7 +24,7 @@ interface Rules {
   readonly awaitsWatermark: boolean;
   /** Under `private`, a bank sits out until its claims have OPRF outputs. */
   readonly awaitsOutputs: boolean;
-  /** A row that an epoch leaves undecided or overrides is suspended. */
+  /** A row that an epoch leaves undecided is suspended. */
   readonly suspends: boolean;
   /** A row that an epoch decides again is no longer suspended, even if its record is the same. */
   readonly resumes: boolean;
@@ -139,7 +139,7 @@ function* epochs(state: State, profile: Profile, rules: Rules): Generator<State 
   }
 }
 
-/** Returns the state after an epoch that decided this record. Null stands for undecided, partial or overridden. */
+/** Returns the state after an epoch that decided this record. Null stands for undecided or partial. */
 function seal(state: State, decided: number | null, rules: Rules): State | Violation {
   const base = decided ?? state.base;
   const staysSuspended = !rules.resumes && state.isSuspended && base === state.base;

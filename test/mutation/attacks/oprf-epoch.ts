@@ -11,13 +11,10 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { ledgerFiles, trackBreaks } from '../../../src/node/ledger/observations.js';
-import { checkOprfElements, withOprfElement } from '../../../src/node/ledger/oprf-elements.js';
 import { judgePromise } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import type { OverrideSetChange } from '../../../src/protocol/config/override-set.js';
-import { nextOverrideSet, signOverrideSet } from '../../../src/protocol/config/override-set.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { checkPayload, payloadCodec, payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
@@ -40,13 +37,12 @@ import {
 /** Keys 0 to 2 are unanimous, 3 is settled, 4 and 5 are disputed, 6 is voted out, and the existence of 7 and 8 is undecided. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
 type BreakPromise = Parameters<typeof judgePromise>[0];
-type NewOverride = NonNullable<OverrideSetChange['add']>[number];
 
 const MADE_UP = new Uint8Array(32).fill(9);
 
 export async function oprfEpochAttacks(): Promise<Attacks> {
   const consortium = await createPrivateConsortium();
-  const { suite, schema, shared, secrets, signerOf, plain, datasetsOf, under, withLedger } = consortium;
+  const { suite, schema, shared, secrets, plain, datasetsOf, under, withLedger } = consortium;
   const { manifest, elementOf, withOutputs, transcript, run } = under(5n);
   const other = under(6n);
   const keyOf = (k: number) => plain(k).keyDigest;
@@ -58,12 +54,9 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       .join(' ');
   const refuses = (code: string, act: () => unknown) =>
     assert.throws(act, (error: { code?: string }) => error.code === code, `not refused with ${code}`);
-  const override: NewOverride = { cells: ['8', '5'], exists: true, reason: 'other' };
-  const overrideSetOf = (add: readonly NewOverride[], terms = manifest) =>
-    nextOverrideSet(terms, null, { add, until: 9, salt: MADE_UP });
 
   const honest = once(() => run(ROWS));
-  /** Bank d has made-up OPRF elements for key 0 and for its record of key 5. Key 8 is overridden. */
+  /** Bank d has made-up OPRF elements for key 0 and for its record of key 5. */
   const tampered = once(() =>
     run(ROWS, {
       instead: {
@@ -72,12 +65,6 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
           [plain(5).digest, MADE_UP],
         ],
       },
-      overrideSets: [
-        [0, 1].reduce(
-          (overrideSet, bank) => signOverrideSet(manifest, null, overrideSet, bank, signerOf(bank)),
-          overrideSetOf([{ ...override, oprfElement: elementOf(keyOf(8)) }]),
-        ),
-      ],
     }),
   );
   const rekeyed = once(() => other.run(ROWS));
@@ -292,7 +279,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       const outcome = commonResult(tampered());
       const { breaks } = outcome;
       const rows = sortedRows(outcome);
-      assert.equal(rowsOf(outcome), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
+      assert.equal(rowsOf(outcome), '0=1 1=2 2=3 3=1 4= 5=1');
       for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, outputOf(Number(values[0])));
       assert.deepEqual(breaks.find(({ reason }) => reason.includes('another OPRF output'))?.dissenters, [
         'd',
@@ -311,24 +298,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         row,
         opened.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
       );
-      assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
-    },
-    'an override without the OPRF element of its key, or twice under two elements'() {
-      const [one, two] = [MADE_UP, elementOf(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
-      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([override]));
-      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!], shared));
-      refuses('OVERRIDE_SET_INVALID', () => overrideSetOf([one!, two!]));
-    },
-    'an override with a false OPRF element, to be co-signed'() {
-      withLedger(honest(), 0, (epochs) => {
-        const proposed = withOprfElement({ epochs, manifest }, override);
-        assert.deepEqual(proposed.oprfElement, elementOf(keyOf(8)));
-        checkOprfElements({ epochs, manifest }, [{ ...proposed, number: 1 }]);
-        refuses('LEDGER_REFUSED', () =>
-          checkOprfElements({ epochs, manifest }, [{ ...proposed, number: 1, oprfElement: MADE_UP }]),
-        );
-        refuses('LEDGER_REFUSED', () => withOprfElement({ epochs, manifest: other.manifest }, override));
-      });
+      assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4=');
     },
     'a present key called absent by a made-up OPRF element'() {
       const { transcript: _, ...gap } = absent();
@@ -346,7 +316,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
     },
     'receipts read for neighbours, or altered'() {
       const issuer = issuerOf(tampered());
-      const row = issuer.receipt(['8']);
+      const row = issuer.receipt(['4']);
       const undecided = issuer.receipt(['7'], { transcript: transcript(keyOf(7)) });
       assert.deepEqual(
         [row, undecided, absent()].map((each) => checkReceipt(manifest, each, suite).claim.state),

@@ -18,7 +18,6 @@ import { ledgerFiles } from '../../../src/node/ledger/observations.js';
 import type { StoredEpoch } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
-import type { OverrideSet } from '../../../src/protocol/config/override-set.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -41,7 +40,6 @@ export type FalseElements = readonly (readonly [Uint8Array, Uint8Array])[];
 export type Carry = (message: Message, from: number, to: number) => Message | null;
 
 interface EpochOptions {
-  readonly overrideSets?: readonly OverrideSet[];
   readonly carry?: Carry;
 }
 
@@ -97,13 +95,10 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
   function epoch(
     manifest: Manifest,
     datasets: readonly Dataset[],
-    { overrideSets, carry = (message) => message }: EpochOptions = {},
+    { carry = (message) => message }: EpochOptions = {},
   ): EpochRun {
     const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
-    const queue = datasets.map((dataset, bank): [number, Input] => [
-      bank,
-      { type: 'start', dataset, overrideSets },
-    ]);
+    const queue = datasets.map((dataset, bank): [number, Input] => [bank, { type: 'start', dataset }]);
     const seen: EpochRun = { manifest, datasets, sealed: [], requests: [], wire: [] };
     const timers = new Map<string, { from: number; id: string; at: number }>();
     let now = 0;

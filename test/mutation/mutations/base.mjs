@@ -380,21 +380,6 @@ export const base = [
     alarm: /^base: .*is absent, but keeps its row/,
   },
   {
-    name: 'override-enters-base',
-    fault: 'writes an overridden row into the base',
-    guarantee: 'result: an override outlives its reversal',
-    edits: [
-      {
-        file: 'data/outcome/outcome.ts',
-        find: 'override === undefined ? wholeRecord(schema, result) : null',
-        replace: 'wholeRecord(schema, result)',
-      },
-    ],
-    campaign: 'epochs',
-    settings: { ...HISTORY, history: { ...CHANGES, overriddenFrom: 1 } },
-    alarm: /^base: .*override of key .* has entered the base/,
-  },
-  {
     name: 'suspension-not-hashed',
     fault: "hashes a suspended row's leaf like a live one",
     guarantee: 'receipts: a stale row gets a receipt',

@@ -117,21 +117,6 @@ export const oprfEpoch = [
     alarm: /^oprf-epoch:/,
   },
   {
-    name: 'oprf-epoch-override-plain',
-    fault: "looks up an override's row by the plain digest",
-    guarantee: 'privacy and integrity under the `private` profile',
-    edits: [
-      {
-        file: 'data/outcome/override.ts',
-        find: 'keyDigestOrOprfOutput(digest, oprfElement)',
-        replace: 'digest',
-      },
-    ],
-    campaign: 'oprf-epoch',
-    attack: 'a dataset with made-up OPRF elements',
-    alarm: /^oprf-epoch:/,
-  },
-  {
     name: 'oprf-epoch-learned-from-f',
     fault: 'caches OPRF elements that only f banks hold',
     guarantee: 'privacy and integrity under the `private` profile',
@@ -153,35 +138,6 @@ export const oprfEpoch = [
     ],
     campaign: 'oprf-epoch',
     attack: 'an OPRF element ground to the id of a row in which nothing else opens',
-    alarm: /^oprf-epoch:/,
-  },
-  {
-    name: 'oprf-epoch-override-bare',
-    fault: 'accepts an override without an OPRF element',
-    guarantee: 'privacy and integrity under the `private` profile',
-    edits: [{ file: 'protocol/config/override-set.ts', find: '!oprfElement !== !oprf', replace: 'false' }],
-    campaign: 'oprf-epoch',
-    attack: 'an override without the OPRF element of its key, or twice under two elements',
-    alarm: /^oprf-epoch:/,
-  },
-  {
-    name: 'oprf-epoch-override-twice',
-    fault: 'distinguishes the keys of overrides by their OPRF outputs',
-    guarantee: 'privacy and integrity under the `private` profile',
-    edits: [{ file: 'protocol/config/override-set.ts', find: 'oprfElement: _,', replace: '' }],
-    campaign: 'oprf-epoch',
-    attack: 'an override without the OPRF element of its key, or twice under two elements',
-    alarm: /^oprf-epoch:/,
-  },
-  {
-    name: 'oprf-epoch-false-element-cosigned',
-    fault: 'co-signs an OPRF element that it knows to be false',
-    guarantee: 'privacy and integrity under the `private` profile',
-    edits: [
-      { file: 'node/ledger/oprf-elements.ts', find: 'known !== toHex(each.oprfElement)', replace: 'false' },
-    ],
-    campaign: 'oprf-epoch',
-    attack: 'an override with a false OPRF element, to be co-signed',
     alarm: /^oprf-epoch:/,
   },
   {

@@ -65,9 +65,7 @@ export const runs = [
     name: 'earlier-run-not-loaded',
     fault: 'finalizes a locked value with the records of a later run',
     guarantee: 'termination: a locked value is never sealed',
-    edits: [
-      { file: 'protocol/runs.ts', find: 'this.#active.own.run === run || !isCommitted', replace: 'true' },
-    ],
+    edits: [{ file: 'protocol/runs.ts', find: 'this.#active.run === run || !isCommitted', replace: 'true' }],
     campaign: 'runs',
     attack: 'a value is locked',
     alarm: /^termination:/,

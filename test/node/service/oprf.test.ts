@@ -245,31 +245,6 @@ describe('nodes under the private profile', () => {
     });
   });
 
-  it('take an override from the commands, which say who could not check its OPRF element', async () => {
-    await world.configure({ oprfThreads: 0, epochs: { gatherMs: 600_000 } });
-    install(first, 'manifest.json');
-    for (const bank of BANKS)
-      world.write(`${bank}/data.csv`, `k,v\n1,${bank}\n${bank === 'a' ? '2,x\n' : ''}`);
-    await world.start(BANKS, { log: 'new' });
-    const table = async (epoch: number) => {
-      world.request(BANKS);
-      await world.sealed(BANKS, epoch);
-      return world.table('c', epoch);
-    };
-    const breaks = (bank: string, line: string) =>
-      concordat(world.path, 'breaks', ...line.split(' '), '--config', `${bank}/node.json`);
-    const override = (k: number) => breaks('a', `override k=${k} v=z --reason other --out one.json`);
-    expect(await table(0)).toBe('k,v\n1,\n');
-    expect((await override(3)).stderr).toContain('only for keys that its last breaks name');
-    for (const k of [1, 2]) expect(await override(k)).toMatchObject({ code: 0, stderr: '' });
-    expect(await breaks('d', 'cosign one.json')).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/^concordat: override 2: .* not checked\n$/),
-    });
-    expect(await table(1)).toBe('k,v\n1,z\n');
-    expect((await breaks('c', 'verify')).stdout).toContain('active: 1, 2');
-  });
-
   it.skipIf(process.platform === 'win32')('keep no tags of a signer where others have access', async () => {
     await world.configure();
     install(first, 'manifest.json');

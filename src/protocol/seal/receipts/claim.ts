@@ -56,11 +56,6 @@ export interface VerifiedReceipt {
   readonly signers: readonly string[];
   /** The names of the fields of a present row that have no decided value. */
   readonly undecidedFields: readonly string[];
-  /**
-   * The number of keys that overrides removed from that epoch's result. Given only if the receipt's key is
-   * absent, because it may be one of them.
-   */
-  readonly absentByOverride?: number;
 }
 
 /** Verifies an OPRF transcript for a key's digest, and returns the OPRF output. */
@@ -89,7 +84,6 @@ export function checkReceiptWith(
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
-  const absentByOverride = claim.state === 'absent' ? readHead(readEntry(entries[0]!)).absentByOverride : 0;
   return {
     dryRun: manifest.dryRun,
     consortiumId,
@@ -99,7 +93,6 @@ export function checkReceiptWith(
     claim,
     undecidedFields,
     signers,
-    ...(absentByOverride > 0 && { absentByOverride }),
   };
 }
 
@@ -204,9 +197,8 @@ function provesClaim(
   if (claim.state === 'present') {
     const values = valuesOf(schema, claim.row);
     if (!values || gap) return false;
-    if (!baseEntry) return opens(listed, LEAF.row, digest, rowContent(schema, values, claim.override));
-    if (!salt || listed.length > 0 || claim.override !== undefined || values.includes(undefined))
-      return false;
+    if (!baseEntry) return opens(listed, LEAF.row, digest, rowContent(schema, values));
+    if (!salt || listed.length > 0 || values.includes(undefined)) return false;
     const bytes = unlessRefused(() => writeRecord(schema, values as Value[]).slice());
     return bytes !== null && opensRow({ entry: baseEntry, salt, keyDigest: digest, bytes });
   }

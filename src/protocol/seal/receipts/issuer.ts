@@ -2,7 +2,7 @@ import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { LeafProof } from '../../../data/base/opening.js';
-import { findRow, type ListedRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
+import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
 import { ResultTree } from '../../../data/outcome/result-tree.js';
 import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
@@ -134,7 +134,7 @@ export class ReceiptIssuer {
     return { ...this.#document(key, proof), transcript: toHex(transcript) };
   }
 
-  #proveRow({ keyDigest, values, override }: ListedRow): Proof {
+  #proveRow({ keyDigest, values }: OutcomeRow): Proof {
     const { base, list } = this.#result;
     const cells = base.format.schema.fields.flatMap((field, f) => {
       const value = values[f];
@@ -143,7 +143,6 @@ export class ReceiptIssuer {
     const claim: ReceiptClaim = {
       state: 'present',
       row: Object.fromEntries(cells),
-      ...(override && { override }),
     };
     const listed = search(list.rows, (each) => each.keyDigest, keyDigest);
     if (typeof listed === 'number') return this.#openListed(claim, 1 + listed);

@@ -60,11 +60,6 @@ export type ReceiptClaim =
   | {
       readonly state: 'present';
       readonly row: Readonly<Record<string, string | null>>;
-      /**
-       * The number of the override that decided part of the row. If it is set, it may be that no bank holds
-       * these values.
-       */
-      readonly override?: number;
     }
   /** Some bank holds the key, but nothing about it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
@@ -135,7 +130,6 @@ const shape = v.strictObject({
     v.strictObject({
       state: v.literal('present'),
       row,
-      override: v.exactOptional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
     }),
     v.strictObject({ state: v.literal('undecided'), class: v.picklist(['unvouched', 'disputed']) }),
     v.strictObject({ state: v.literal('absent') }),

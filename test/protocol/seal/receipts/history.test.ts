@@ -87,7 +87,6 @@ describe('receipts of a result on a base', () => {
     ['was removed', lacking, 'RECEIPT_NOT_PROVEN'],
     ['is undecided', { held: [0, 0, 1, 1], treatment: 'closed' }, 'RECEIPT_NOT_PROVEN'],
     ['is partial', { held: [0, 0, 1, 1] }, 'RECEIPT_NOT_PROVEN'],
-    ['is overridden', { held: [0, 0, 1, 1], treatment: 'override' }, 'RECEIPT_NOT_PROVEN'],
   ])('prove the old row of a key only if it is still the result: it %s', (_, state, verdict) => {
     const [first, second] = outcomesOf([
       [agreed, agreed],

@@ -187,7 +187,6 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['no leaf for its gap', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(0, -1) })],
   ['a wider gap', absent, NOT_PROVEN, ({ gap }) => ({ gap: { ...gap, keyDigest: '1'.padStart(64, '0') } })],
   ['a gap beside a row', present, NOT_PROVEN, () => ({ gap: absent[0]!.gap })],
-  ['an override of a whole row', present, NOT_PROVEN, ({ claim }) => ({ claim: { ...claim, override: 1 } })],
   [
     'another entry',
     all,
