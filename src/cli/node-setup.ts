@@ -593,10 +593,6 @@ async function signSuccessor(
 ): Promise<Manifest> {
   const { bank, keys } = config;
   const { exchange, epoch, address, lostShare } = flags;
-  if (!keys.keystore)
-    usageError(
-      'this command needs the bank’s keystore; with a signer, follow "Change the schema or other terms" in docs/guides/members.md',
-    );
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))
     usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);

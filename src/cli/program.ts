@@ -102,10 +102,6 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Replace a bank’s keys or the OPRF key shares while nodes run.',
     load: () => import('./commands/rotate.js'),
   },
-  signer: {
-    summary: 'Hold a bank’s keys and voting rules in a separate process.',
-    load: () => import('./commands/signer.js'),
-  },
   log: {
     summary: 'Verify or compact a bank’s write-ahead log and history.',
     load: () => import('./commands/log.js'),

@@ -9,8 +9,6 @@
  * Run the replicated log or decisions on their own, without epochs.
  * @categoryDescription Break ledger
  * Assign, resolve and audit breaks across epochs.
- * @categoryDescription Signer services
- * Configure what runs inside `concordat signer`, the process that keeps the keys away from the host.
  * @module concordat/node
  */
 
@@ -45,10 +43,6 @@ export {
 export type { BankError } from './service/bank-error.js';
 export type { RecordsRequest } from './service/record-reader.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
-export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
-export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
-export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
-export type { SignerService } from './signer/service.js';
 export { openBaseStore } from './storage/base-store.js';
 export { transportConformance } from './transport/conformance/conformance.js';
 export type { LinkLimits } from './transport/limits.js';

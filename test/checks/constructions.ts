@@ -203,7 +203,7 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     files: [
       'src/node/transport/credentials.ts',
       'src/node/transport/certificate.ts',
-      'src/node/signer/link-endorsement.ts',
+      'src/node/transport/link-endorsement.ts',
     ],
     testedAgainst: "Node's TLS; attacks",
     tests: ['test/node/transport/hostile.test.ts'],
@@ -213,12 +213,6 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     files: ['src/node/transport/pipe/'],
     testedAgainst: 'properties and a hostile relay',
     tests: ['test/node/transport/pipe/'],
-  },
-  {
-    name: 'Authentication between signers, by X25519 and HMAC',
-    files: ['src/node/signer/envelopes.ts'],
-    testedAgainst: 'attacks',
-    tests: ['test/node/signer/attacks.ts'],
   },
   {
     name: 'Files of OPRF shares, encrypted under the vault key',

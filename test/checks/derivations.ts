@@ -67,16 +67,6 @@ export const DERIVATIONS: readonly Derivation[] = [
     context: 'the whole plan, dealer, coefficient',
   },
   { value: 'Key of a share file', key: 'vault key', context: 'a random salt' },
-  {
-    value: 'Authentication key between signers',
-    key: 'X25519 secret of two banks',
-    context: 'consortium, sender, receiver',
-  },
-  {
-    value: "Authentication tag of a signer's counter",
-    key: 'vault key',
-    context: 'consortium, counter, nonce of the process',
-  },
   { value: 'Keys of a bank, including the vault key', key: 'mnemonic', context: 'derivation path' },
   { value: 'Key of a keystore', key: 'password', context: 'a random salt, cost' },
   {

@@ -39,8 +39,6 @@ describe('help', () => {
     [['rotate', 'refresh']],
     [['rotate', 'erase']],
     [['sign']],
-    [['signer', 'run']],
-    [['signer', 'enrol']],
   ])('of %j is on stdout and tells exit codes', async (command) => {
     const { code, stdout, stderr } = await concordat(cwd, ...command, '--help');
     expect([code, stderr]).toEqual([0, '']);

@@ -70,7 +70,7 @@ export interface ScriptedCampaign {
     | 'oprf-protocol'
     | 'rejoining'
     | 'runs'
-    | 'signer';
+    | 'restart';
   /** The attack's title, or its beginning. */
   readonly attack: string;
 }

@@ -28,9 +28,9 @@ import { pbft } from './mutations/pbft.mjs';
 import { privacy } from './mutations/privacy.mjs';
 import { proofs } from './mutations/proofs.mjs';
 import { replication } from './mutations/replication.mjs';
+import { restart } from './mutations/restart.mjs';
 import { runs } from './mutations/runs.mjs';
 import { schedule } from './mutations/schedule.mjs';
-import { signer } from './mutations/signer.mjs';
 import { submissions } from './mutations/submissions.mjs';
 import { sync } from './mutations/sync.mjs';
 import { totals } from './mutations/totals.mjs';
@@ -58,7 +58,7 @@ export const mutations = [
   ...votes,
   ...totals,
   ...barrier,
-  ...signer,
+  ...restart,
   ...oprfNode,
   ...dkg,
   ...decisions,

@@ -29,7 +29,7 @@ const NODE_ATTACKS = {
   'decision-host': '../node/replication/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
   'oprf-node': '../node/oprf/attacks.ts',
-  signer: '../node/signer/attacks.ts',
+  restart: '../node/restart-attacks.ts',
 };
 
 /** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */

@@ -1,8 +1,6 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { CHANNELS, decodeFrame, encodeFrame, shareTransport } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
-import { RemoteSignerNode } from '../../src/node/host/remote-signer-node.js';
-import type { Signer } from '../../src/node/host/signer.js';
 import type { Transport } from '../../src/node/host/transport.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { consortium, type Fixture } from '../protocol/fixtures/network.js';
@@ -42,14 +40,13 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
   expect(Object.fromEntries(CHANNELS.map((channel) => [channel, encodeFrame(channel, message)[0]]))).toEqual({
     epochs: 0,
     oprf: 1,
-    signer: 2,
-    'start-barrier': 3,
-    succession: 4,
-    receipts: 5,
-    log: 6,
-    decisions: 7,
-    matching: 8,
-    'period-requests': 9,
+    'start-barrier': 2,
+    succession: 3,
+    receipts: 4,
+    log: 5,
+    decisions: 6,
+    matching: 7,
+    'period-requests': 8,
   });
   for (const channel of CHANNELS)
     expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });
@@ -74,7 +71,7 @@ it('a node answers on the channel of epochs only, and reports every other frame 
     sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history-response');
   deliver(1, Uint8Array.of(CHANNELS.length, ...question));
   deliver(2, new Uint8Array(0));
-  deliver(3, encodeFrame('signer', question));
+  deliver(3, encodeFrame('matching', question));
   deliver(3, encodeFrame('oprf', question));
   await node.settled();
   expect(refusals).toEqual([
@@ -112,21 +109,4 @@ it('a shared transport keeps its parts apart, and stops the links with the last 
   expect(stop).not.toHaveBeenCalled();
   await shared.decisions.stop();
   expect([start.mock.calls.length, stop.mock.calls.length]).toEqual([1, 1]);
-});
-
-it('a host without keys passes only the channel of signers to its signer', async () => {
-  const { transport, onOutput, refusals, deliver } = wire();
-  const signer = { attach() {}, deliver: vi.fn() };
-  await RemoteSignerNode.open({
-    manifest: fixture.manifest,
-    directory: '/host',
-    fileSystem: new Disk(),
-    signer: signer as unknown as Signer,
-    transport,
-    onOutput,
-  });
-  deliver(1, encodeFrame('signer', Uint8Array.of(7)));
-  deliver(2, encodeFrame('epochs', Uint8Array.of(7)));
-  expect(signer.deliver.mock.calls).toEqual([[1, Uint8Array.of(7)]]);
-  expect(refusals).toEqual([[2, 'CHANNEL_NOT_SERVED']]);
 });

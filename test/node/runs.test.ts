@@ -12,7 +12,6 @@ import { sealJson } from '../../src/report/text/seal.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, DELTA, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { inWorld } from './signer/world.js';
 import { Disk } from './storage/disk.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
@@ -105,22 +104,6 @@ describe('a node that is moved to a later run', () => {
       code: 'NODE_RECORDS_LOST',
     });
   });
-
-  it('is moved through a remote signer, which refuses an earlier run after a restart', () =>
-    inWorld(fixture, async (world) => {
-      await world.openAll();
-      const start = (run: number, banks = ALL) =>
-        Promise.all(banks.map((bank) => endOf(world.hosts[bank]!.reconcile(exportOf(run), { run }))));
-      const { schedule } = (await world.until(world.hosts[0]!.status())).next;
-      const [leader, other] = schedule as [number, number];
-      const replaced = start(2, [other]);
-      void start(2, [leader]);
-      await world.run(DELTA);
-      await world.open(leader);
-      expect(await world.until(start(1, [leader]))).toEqual(['WAL_CONFLICT']);
-      expect(await world.until(start(3))).toEqual(ALL.map(() => [3, 3n]));
-      expect(await replaced).toEqual(['NODE_RUN_REPLACED']);
-    }));
 });
 
 describe('the files of runs', () => {

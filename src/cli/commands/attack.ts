@@ -93,7 +93,7 @@ async function run(strategies: readonly string[], flags: AttackFlags): Promise<v
   const stop = (): void => stopping.abort();
   try {
     const { manifest } = setup.consortium;
-    const { bank, keys, transport } = setup.config;
+    const { bank, transport } = setup.config;
     const consortiumId = toHex(manifest.consortiumId);
     if (flags.staging !== consortiumId)
       usageError(
@@ -107,7 +107,6 @@ async function run(strategies: readonly string[], flags: AttackFlags): Promise<v
       usageError(
         'attack keeps nothing on disk, so it would grant OPRF evaluations without counting them; use a consortium with the `shared` profile, and try OPRF attacks with `concordat simulate`',
       );
-    if (keys.signer) usageError('attack needs the keystore, because a signer refuses to break the protocol');
     const accomplices = [...new Set([bank, ...(flags.accomplices ?? [])])]
       .map((id) => manifest.indexOf(id))
       .sort((a, b) => a - b);

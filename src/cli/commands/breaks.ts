@@ -32,7 +32,7 @@ interface BreaksFlags
   extends UnlockOptions,
     JsonFlag,
     Readonly<Record<'config' | 'key' | 'to', string>>,
-    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore', string>>> {
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason', string>>> {
   readonly approve?: boolean;
   readonly minAge?: number;
   readonly by: number;
@@ -68,10 +68,7 @@ export function define(command: Command): void {
     onLedger(...args)
       .requiredOption('--key <file>', 'your private key, from `concordat breaks person`')
       .option('--comment <text>', 'stored with your signature; never redacted');
-  const asBank: typeof plain = (...args) =>
-    addUnlockOptions(
-      onLedger(...args).option('--keystore <file>', 'the bank’s keystore; needed if the node uses a signer'),
-    );
+  const asBank: typeof plain = (...args) => addUnlockOptions(onLedger(...args));
 
   filtered(['list'], list, 'List the breaks that are not cleared or matched.');
   onLedger(
@@ -129,9 +126,7 @@ async function open(flags: BreaksFlags) {
   const { passwordFile, maxKdfCost } = config.keys;
   const unlock = { ...(passwordFile && { passwordFile }), ...(maxKdfCost && { maxKdfCost }), ...flags };
   const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
-    const keystore = flags.keystore ?? keystoreFile(config, current);
-    if (!keystore)
-      usageError('the node uses a signer, which does not sign for the break ledger; give --keystore');
+    const keystore = keystoreFile(config, current);
     expectPermissions(keystore, 'secret');
     return withKeystore(keystore, unlock, suite.bls, (secrets) => {
       // This throws if the keystore is not the bank's.

@@ -4,7 +4,6 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { expectCanSucceed } from '../../node/matching/terms.js';
-import { eraseFormerShares } from '../../node/service/keyring.js';
 import {
   genesisConfiguration,
   latestConfiguration,
@@ -21,18 +20,15 @@ import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { bankName, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
-import { type JsonFlag, linePrinter, printJson, printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { readPassword } from '../secret-input.js';
 
-interface NodeFolderFlags extends JsonFlag {
+interface StepFlags extends JsonFlag, UnlockOptions {
   readonly manifest: string;
   readonly successors: string;
   readonly shares: string;
   readonly lostShare?: boolean;
   readonly newKey?: boolean;
-}
-
-interface StepFlags extends NodeFolderFlags, UnlockOptions {
   readonly keystore: string;
   readonly lost?: boolean;
 }
@@ -42,21 +38,19 @@ const NO_OPRF_KEY = 'the manifest in force has no OPRF key';
 /** `concordat rotate`: creates a successor of the manifest in which one bank has new keys, or all banks have new OPRF key shares. */
 export function define(command: Command): void {
   command.addHelpText('after', '\nRun it in the node’s folder. docs/guides/rotate-keys.md has the steps.');
-  const inNodeFolder = (name: string, description: string): Command =>
-    command
-      .command(name)
-      .description(description)
-      .option('--manifest <file>', 'the genesis manifest', 'manifest.json')
-      .option('--successors <folder>', 'the node’s folder of later manifests', 'successors')
-      .option('--shares <folder>', 'the node’s folder of OPRF key shares', 'shares')
-      .option('--json', 'print the result as JSON');
   const step = <F extends StepFlags>(
     name: string,
     action: (folder: string, flags: F) => Promise<void>,
     description: string,
   ): Command =>
     addUnlockOptions(
-      inNodeFolder(name, description)
+      command
+        .command(name)
+        .description(description)
+        .option('--manifest <file>', 'the genesis manifest', 'manifest.json')
+        .option('--successors <folder>', 'the node’s folder of later manifests', 'successors')
+        .option('--shares <folder>', 'the node’s folder of OPRF key shares', 'shares')
+        .option('--json', 'print the result as JSON')
         .argument('<folder>', 'the folder of this rotation’s public files')
         .requiredOption('--keystore <file>', 'the keystore that this bank will use after the rotation'),
     ).action((folder: string, flags: F) => withJsonFailure(flags, () => action(folder, flags)));
@@ -87,9 +81,6 @@ export function define(command: Command): void {
     'the manifest’s first epoch, which must be the same at all banks and not have started',
     wholeNumber(1, 10 ** 15 - 1),
   );
-  inNodeFolder('erase', 'Erase old OPRF key shares afterwards, if the bank uses a signer.')
-    .requiredOption('--bank <name>', 'this bank’s name', bankName)
-    .action(erase);
 }
 
 /** Writes the request for new keys, and this bank's own approval of it. */
@@ -188,27 +179,8 @@ async function install(path: string, flags: StepFlags & { epoch: number }): Prom
   printStep(flags, folder, { files, consortiumId: toHex(manifest.consortiumId) }, advice);
 }
 
-/**
- * Erases old OPRF key shares; a node with a keystore does this automatically. A share is old only once a
- * quorum has signed the reconfiguration.
- */
-async function erase(flags: NodeFolderFlags & { bank: string }): Promise<void> {
-  const { shares, bank, successors } = flags;
-  const inForce = await readInForce(flags);
-  if (!inForce.previous?.manifest.oprf)
-    inputError(
-      successors,
-      'it has no reconfiguration of a manifest with an OPRF key, so no share is old yet',
-    );
-  const files = eraseFormerShares(shares, bank, inForce);
-  const print = linePrinter(flags);
-  if (flags.json) printJson({ bank, erased: files });
-  for (const file of files) print(`erased: ${file}`);
-  if (files.length === 0) print(`${shares} has no share of ${bank} from before epoch ${inForce.chain.epoch}`);
-}
-
 /** Follows the node's reconfigurations from the genesis manifest to the configuration in force. */
-async function readInForce({ manifest, successors, newKey, lostShare }: NodeFolderFlags) {
+async function readInForce({ manifest, successors, newKey, lostShare }: StepFlags) {
   const suite = defaultSuite(await loadBls());
   const inForce = latestConfiguration(
     genesisConfiguration(readManifestFile(manifest, suite)),

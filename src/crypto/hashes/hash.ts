@@ -143,16 +143,6 @@ export const HASH_DOMAINS = [
    * probe that a hardware token signs to show that it holds the identity key.
    */
   'link-key',
-  /**
-   * The key that authenticates messages between two signers. Keyed with their shared X25519 secret, over
-   * consortium, sender and receiver.
-   */
-  'signer-envelope',
-  /**
-   * The MAC of the counter that a signer puts on its messages. Keyed with the bank's vault key, over
-   * consortium, counter and the id of the signer's current run.
-   */
-  'signer-stamp',
   /** A generator for Pedersen commitments: label and counter. */
   'generator',
   /**

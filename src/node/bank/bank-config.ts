@@ -11,16 +11,14 @@ export interface BankConfig {
   bank: string;
   /** The genesis manifest, also after a reconfiguration. The default is `manifest.json`. */
   manifest?: string;
-  /** Either a `keystore` file or the socket of a remote `signer`. */
+  /** The location of the bank's secret keys. */
   keys: {
     /** The file with the bank's encrypted keys. */
-    keystore?: string;
+    keystore: string;
     /** The file with the keystore's password. The default is the environment variable `CONCORDAT_PASSWORD`. */
     passwordFile?: string;
     /** The highest accepted cost of the keystore's key derivation, as the exponent n of 2^n steps. */
     maxKdfCost?: number;
-    /** The socket of `concordat signer run`. */
-    signer?: string;
   };
   /**
    * The state folder, by default `state`. It holds one store for each manifest in `from-E`, where E is the

@@ -8,8 +8,8 @@ import type { BankHandle, OpenBankOptions } from './types.js';
  * it starts epochs together with them, follows reconfigurations, and serves the operator page and the replicated
  * log if they are configured. `concordat node init` creates the keys, the manifest and the configuration.
  *
- * It resolves when the bank is in service, without waiting for other banks. If the bank uses a remote signer or
- * has to wait for its disk, it resolves earlier, and {@link BankHandle.status} says what is missing. The bank
+ * It resolves when the bank is in service, without waiting for other banks. If the bank has to wait for its
+ * disk, it resolves earlier, and {@link BankHandle.status} says what is missing. The bank
  * installs no signal handlers, never prompts, and writes no output except to `logger`. It computes on the calling
  * thread, so for large tables call it in a worker thread.
  *

@@ -13,7 +13,6 @@ import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-ru
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import type { TableChange } from '../feeds/program-feed.js';
-import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { KeystoreTerminal } from '../keys/keystore.js';
 import { isMatching } from '../matching/terms.js';
 import { readToken } from '../operator/access.js';
@@ -32,7 +31,7 @@ import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { expectOptions } from './options.js';
 import { nextPeriod, periodReceipt } from './period-store.js';
-import { decisionCalls, logCalls, type ReplicationLookup } from './replication-calls.js';
+import { decisionCalls, logCalls } from './replication-calls.js';
 import { ResultStore } from './result-store.js';
 import type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './types.js';
 
@@ -103,13 +102,8 @@ export class RunningBank implements BankHandle {
       onChange: () => this.#events.emit('change'),
     });
     this.#results = new ResultStore(setup, options.schema, () => this.#service.consortium);
-    const lookup: ReplicationLookup = {
-      current: () => this.#replication(),
-      manifest: () => this.#service.monitor.status().manifest,
-      change: () => this.#change(),
-    };
-    this.log = logCalls(lookup);
-    this.decisions = decisionCalls(lookup);
+    this.log = logCalls(() => this.#replication());
+    this.decisions = decisionCalls(() => this.#replication());
   }
 
   /**
@@ -130,10 +124,6 @@ export class RunningBank implements BankHandle {
       expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
       if (!setup.config.data && (command.once || command.until !== undefined))
         usageError(`--once and --until request epochs, which need "data" in ${config}`);
-      if (rules && setup.config.keys.signer)
-        usageError(
-          'rules have no effect here, because the signer computes the result: give them to epochService',
-        );
       if (rules && isMatching(setup.consortium.manifest.schema))
         usageError('rules decide disputed keys of a shared table, and have no effect on matching');
       if (rules) expectRules(setup.consortium.manifest.schema, rules);
@@ -156,13 +146,11 @@ export class RunningBank implements BankHandle {
   }
 
   /**
-   * Waits until the bank is in service, or waits for something that the program cannot hasten: its disk, or a
-   * remote signer, which answers only once other banks have confirmed it.
+   * Waits until the bank is in service, or waits for its disk, which the program cannot hasten.
    * @throws the error with which the bank failed
    */
   async opened(): Promise<void> {
     const service = this.#service;
-    if (this.setup.config.keys.signer) return;
     while (!this.#end && !service.isInService && !service.monitor.status().failure) await this.#change();
     if (this.#end?.isFailed) throw this.#end.error;
   }
@@ -353,11 +341,9 @@ export class RunningBank implements BankHandle {
     if (end || this.#isClosing) throw bankError({ code: 'BANK_CLOSED' }, 'the bank is closed');
   }
 
-  #replication(): ReplicationAccess | RemoteSignerNode {
+  #replication(): ReplicationAccess {
     this.#expectOpen();
-    const replication = this.setup.config.keys.signer
-      ? (this.#service.signer ?? 'unavailable')
-      : this.#service.monitor.status().replication;
+    const { replication } = this.#service.monitor.status();
     if (!replication) usageError('this bank has no "replication" in its configuration');
     if (replication === 'unavailable')
       throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');

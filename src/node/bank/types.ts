@@ -52,7 +52,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   readonly records?: ((request: RecordsRequest) => Records<S, R> | PromiseLike<Records<S, R>>) | undefined;
   /**
    * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
-   * run `concordat node`, unless its signer has the rules.
+   * run `concordat node`.
    * @experimental
    */
   readonly rules?: CustomRules<NoInfer<S>> | undefined;
@@ -63,7 +63,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   /** Receives the bank's log, which never contains records or keys. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
   /**
-   * Receives each error that arises in the background: a failure of `records`, a disk or a signer that the bank
+   * Receives each error that arises in the background: a failure of `records`, a disk that the bank
    * waits for, and the error with which the bank fails. Its message may quote a record.
    */
   readonly onError?: ((error: Error) => void) | undefined;
@@ -251,7 +251,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
   /** Returns the bank's current state. */
   status(): BankStatus;
   /**
-   * The replicated log, if the configuration has `replication.machine` or the signer runs `replicaService`. It has
+   * The replicated log, if the configuration has `replication.machine`. It has
    * the methods of {@link ReplicaHandle} and of its `state`, all asynchronous. They reject with `BANK_UNAVAILABLE`
    * while the bank is out of service, and `BANK_CLOSED` once it is closing.
    * @experimental
@@ -261,8 +261,8 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
       Pick<ReplicaHandle['state'], 'get' | 'scan'>
   >;
   /**
-   * The decisions, if the configuration has `replication` or the signer runs `decisionService`. Without a signer
-   * they include those certified under earlier manifests. The methods reject like those of `log`.
+   * The decisions, if the configuration has `replication`. They include those certified under earlier
+   * manifests. The methods reject like those of `log`.
    * @experimental
    */
   readonly decisions: Omit<DecisionsHandle, 'close'>;

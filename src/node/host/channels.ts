@@ -9,7 +9,6 @@ import type { Transport } from './transport.js';
 export const CHANNELS = [
   'epochs',
   'oprf',
-  'signer',
   'start-barrier',
   'succession',
   'receipts',
@@ -46,7 +45,7 @@ export const channelRefusal = (from: number, channel: Channel | null) =>
 
 /** The transports that {@link shareTransport} derives from one set of links. */
 export interface SharedTransport {
-  /** The transport for a `Node` or a `RemoteSignerNode`. It gets the frames of all other channels. */
+  /** The transport for a `Node`. It gets the frames of all other channels. */
   readonly epochs: Transport;
   /** The transport for a `ReplicaHost`. */
   readonly log: Transport;

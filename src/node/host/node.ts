@@ -180,16 +180,6 @@ export class Node {
     return this.#oprf;
   }
 
-  /** @internal A number that grows with every durable log entry. A signer uses it to detect a rollback. */
-  get position(): number {
-    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
-  }
-
-  /** @internal The number of OPRF evaluations granted, as stored on disk. It also reveals a rollback. */
-  get granted(): number {
-    return this.#oprf?.granted ?? 0;
-  }
-
   /** The error that stopped the node; null while it runs. */
   get failure(): unknown {
     return this.#failure;
@@ -222,7 +212,7 @@ export class Node {
   async reconcile(records: Dataset | Claims, wait: WaitOptions = {}): Promise<SealedOutput> {
     expectWait(wait);
     if (this.#failure) throw this.#failure;
-    if (this.isBusyFor(wait))
+    if (this.#isBusyFor(wait))
       throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
     if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
     const { run, epoch: expectedEpoch } = wait;
@@ -236,8 +226,8 @@ export class Node {
     return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(call, by));
   }
 
-  /** @internal Whether `reconcile` would refuse these options, because they do not move the pending epoch. */
-  isBusyFor({ epoch, run = 0 }: WaitOptions): boolean {
+  /** Whether `reconcile` refuses these options, because they do not move the pending epoch. */
+  #isBusyFor({ epoch, run = 0 }: WaitOptions): boolean {
     const last = this.#calls.at(-1);
     if (!last) return false;
     const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;

@@ -4,13 +4,13 @@ import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Node } from './node.js';
-import { signerError } from './signer.js';
+import { nodeError } from './node-error.js';
 
 /**
  * Signs the result root of a seal in the node's own store. The caller names only the epoch, so it cannot
  * obtain a signature on a root of its choice.
  * @returns the 64-byte signature
- * @throws `SIGNER_REFUSED` if the seal is missing or the bank was not one of its executors; `LogError`
+ * @throws `NODE_ROOT_NOT_SIGNED` if the seal is missing or the bank was not one of its executors; `LogError`
  */
 export async function signStoredRoot(
   node: Pick<Node, 'history'>,
@@ -25,8 +25,8 @@ export async function signStoredRoot(
   const seal = sealAtHead(await node.history(epoch), epoch, manifest.size);
   const signed = seal && signRoot(manifest, seal, index, secrets, suite);
   if (signed) return signed.signature;
-  throw signerError(
-    { code: 'SIGNER_REFUSED', what: 'root' },
+  throw nodeError(
+    { code: 'NODE_ROOT_NOT_SIGNED', epoch },
     `this bank has no seal of epoch ${epoch}, or was not one of its executors`,
   );
 }

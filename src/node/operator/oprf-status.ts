@@ -144,7 +144,7 @@ export class OprfStatusTracker {
         wake();
       },
       (error) => {
-        // The remote signer is still requesting evaluations for an earlier process.
+        // The bank is requesting the evaluations of an epoch that has begun. A later tick asks again.
         if (isConcordatError(error, 'OPRF_UNAVAILABLE')) this.#request = null;
         else fail(error);
       },

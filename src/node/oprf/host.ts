@@ -146,11 +146,6 @@ export class OprfHost implements NodeOprf {
     };
   }
 
-  /** The number of evaluations that the server has granted, as stored on disk. */
-  get granted(): number {
-    return this.#server.granted;
-  }
-
   /** Queues a message from the `oprf` channel. */
   receive(from: number, bytes: Uint8Array): void {
     if (!this.node.manifest.banks[from]) return;

@@ -21,10 +21,6 @@ interface SavedCounts {
    * behind the log is an old copy.
    */
   reached: number;
-  /**
-   * The total of all granted evaluations. A bank without its share runs no server to read it from `counts`.
-   */
-  granted: number;
   wereLost: boolean;
   /**
    * The server's encoded counts. Null until a server has run, and after a loss until one runs again, which
@@ -36,7 +32,6 @@ interface SavedCounts {
 const codec = struct<SavedCounts>({
   version: u32,
   reached: u53,
-  granted: u53,
   wereLost: bool,
   counts: nullable(bytes(1 << 20, 'counts')),
 });
@@ -46,8 +41,6 @@ const codec = struct<SavedCounts>({
  * durable.
  */
 export class OprfServerHost {
-  /** The number of evaluations granted to all banks, as stored on disk. */
-  granted = 0;
   readonly #serialized: ReturnType<TaskTracker['serializer']>;
   readonly #share: Uint8Array | null;
   readonly #path: string;
@@ -71,7 +64,6 @@ export class OprfServerHost {
     this.#saved = {
       version: oprfTermsOf(party.manifest).version,
       reached: epoch,
-      granted: 0,
       wereLost: false,
       counts: null,
     };
@@ -158,7 +150,7 @@ export class OprfServerHost {
   }
 
   #discardCounts(reason: Extract<OprfEvent, { type: 'counts-lost' }>['reason']): void {
-    this.#saved = { ...this.#saved, granted: 0, wereLost: true, counts: null };
+    this.#saved = { ...this.#saved, wereLost: true, counts: null };
     this.context.emit({ type: 'counts-lost', reason });
   }
 
@@ -178,12 +170,10 @@ export class OprfServerHost {
   }
 
   async #save(): Promise<void> {
-    if (this.#server) this.#saved.granted = this.usage.reduce((sum, { total }) => sum + total, 0);
     const file = await LogFile.overwrite(this.context.fs, this.#path, this.#identity, [
       encode(codec, this.#saved),
     ]);
     await file.close();
-    this.granted = this.#saved.granted;
   }
 
   async #perform(client: number, effects: readonly OprfEffect[]): Promise<void> {

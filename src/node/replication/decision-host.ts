@@ -54,8 +54,6 @@ export interface DecisionHostOptions
   readonly onOutput?: (output: DecisionOutput & { readonly id: string }) => void;
   /** Called once, with the cause, if the host stops because it cannot write its log. */
   readonly onFailure?: (failure: unknown) => void;
-  /** @internal Receives the size of the log before anything is written or sent, and may throw. */
-  readonly checkLogSize?: (bytes: number) => void;
 }
 
 /**
@@ -193,7 +191,6 @@ export class DecisionHost {
     try {
       const log = await openLog(fs, { ...options, bank });
       file = log.file;
-      options.checkLogSize?.(file.size);
       const host = new DecisionHost(options, file, lock, log.records);
       await options.transport.start((from, bytes) => host.#receive(from, bytes));
       for (const question of host.#questions.values())

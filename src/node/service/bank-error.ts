@@ -32,7 +32,7 @@ export type BankError =
   | { readonly code: 'RESULT_PRUNED'; readonly epoch: number; readonly next: number }
   /** The bank has no rows of this epoch: it is not sealed yet, or the bank has only its seal. */
   | { readonly code: 'RESULT_UNAVAILABLE'; readonly epoch: number }
-  /** The bank is between two manifests, or waits for its disk or its signer. The call may be repeated. */
+  /** The bank is between two manifests, or waits for its disk. The call may be repeated. */
   | { readonly code: 'BANK_UNAVAILABLE' }
   /** The bank is closing, or has stopped. If it failed, the error's `cause` says why. */
   | { readonly code: 'BANK_CLOSED' };

@@ -90,10 +90,9 @@ export const configSchema = strictSection({
   bank: text,
   manifest: v.optional(text, 'manifest.json'),
   keys: strictSection({
-    keystore: v.optional(text),
+    keystore: text,
     passwordFile: v.optional(text),
     maxKdfCost: v.optional(integerIn(1, 24)),
-    signer: v.optional(text),
   }),
   directory: v.optional(text, 'state'),
   results: v.optional(text, 'results'),
@@ -256,7 +255,7 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
     }
   };
   anchor(valid, 'manifest', 'directory', 'results', 'ledger', 'successors', 'proofKeys');
-  anchor(valid.keys, 'keystore', 'passwordFile', 'signer');
+  anchor(valid.keys, 'keystore', 'passwordFile');
   // Rejects a database URL that contains a password before any message can show it.
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);
   anchor(valid.data, 'source');
@@ -279,7 +278,7 @@ export function keystoreFile(
   const files = [...consortium.earlierEpochs, consortium.chain.epoch].map((epoch) =>
     join(successors, `${epoch}.keystore.json`),
   );
-  return files.findLast((file) => existsSync(file)) ?? keys.keystore!;
+  return files.findLast((file) => existsSync(file)) ?? keys.keystore;
 }
 
 /** Returns whether the store for the manifest whose first epoch is `first` has a write-ahead log. */

@@ -1,6 +1,5 @@
 /**
- * Assembles a running bank for one session: its store or remote signer, its links, and the channels that the
- * service adds.
+ * Assembles a running bank for one session: its store, its links, and the channels that the service adds.
  */
 
 import { join } from 'node:path';
@@ -12,7 +11,6 @@ import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { usageError } from '../../system/errors.js';
 import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
 import { Node } from '../host/node.js';
-import { RemoteSignerNode } from '../host/remote-signer-node.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
 import { libp2pTransport, loadLibp2p } from '../libp2p/transport.js';
@@ -20,7 +18,6 @@ import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
 import { isMatching } from '../matching/terms.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
-import { connectSigner } from '../signer/connect.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { tlsTransport } from '../transport/tls.js';
 import {
@@ -45,13 +42,6 @@ import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
 const MAX_LOGGED_FLAPS = 8;
-
-/**
- * Returns the socket of a configuration's remote signer. Each manifest has its own; a successor's has `-E`
- * appended, where E is its first epoch.
- */
-export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration): string =>
-  chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
 
 /**
  * Loads the factory for a built-in kind of transport.
@@ -88,8 +78,7 @@ async function linkFactoryOf(
 export type ServedBank = ConnectedBank & { readonly periods: NodePeriods | null };
 
 /**
- * Opens the bank's store or connects to its remote signer, and starts its links. If that fails, nothing is
- * left open.
+ * Opens the bank's store and starts its links. If that fails, nothing is left open.
  * @param statedLog the state of the write-ahead log, if the operator gave one with `--log`
  */
 export async function openConnectedBank(
@@ -99,186 +88,161 @@ export async function openConnectedBank(
   statedLog: LogState | undefined,
 ): Promise<ServedBank> {
   const { config, monitor } = dependencies;
-  const { bank, keys, keepEpochs } = config;
+  const { bank, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
   const linksFor = await linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
   const collectors: SealSignatureCollector[] = [];
   let periods: NodePeriods | null = null;
-  const identity = keys.signer
-    ? await connectSigner(signerSocket(keys.signer, session.consortium))
-    : await setup.keyring.secretsOf(session.consortium);
-  try {
-    const links = linksFor({ manifest, identity });
-    const transport: Transport = {
-      start: (receive) =>
-        links.start((from, bytes) => {
-          monitor.message('received', manifest.banks[from]!.id, bytes.length);
-          const { channel, message } = decodeFrame(bytes);
-          const collector = collectors.find(({ topic }) => topic.channel === channel);
-          if (collector) collector.receive(from, message);
-          else if (channel === 'start-barrier') session.step({ type: 'message', from, bytes: message });
-          else if (!manifest.hasTable && (channel === 'matching' || channel === 'period-requests'))
-            periods?.receive(from, channel, message);
-          // The bank itself handles the remaining channels, or refuses them.
-          else if (channel !== 'succession') receive(from, bytes);
-          else session.step({ type: 'forwarded', from, bytes: message });
-        }),
-      send(to, bytes) {
-        monitor.message('sent', manifest.banks[to]!.id, bytes.length);
-        links.send(to, bytes);
-      },
-      stop: () => links.stop(),
-    };
-    const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
-    const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
-    const host: CollectorHost = {
-      manifest,
-      index: manifest.indexOf(bank),
-      firstEpoch: chain.epoch,
-      history,
-      linked,
-      send: transport.send,
-      wake: dependencies.wake,
-      onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
-      onFailure: (error) => dependencies.log.alert('error', 'seal not co-signed', errorFields(error)),
-    };
-    const signRoot = (epoch: number): Promise<Uint8Array> =>
-      'endorse' in identity
-        ? (node as RemoteSignerNode).signRoot(epoch)
-        : signStoredRoot(node, { manifest, index: host.index, secrets: identity, suite: setup.suite }, epoch);
-    collectors.push(
-      new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
-    );
-    const transports = (config.replication || setup.machine) && shareTransport(transport);
-    const common = {
-      manifest,
-      transport: transports?.epochs ?? transport,
-      onOutput: (event: Output) => session.onOutput(event),
-      onFailure: dependencies.fail,
-    };
-    // A bank that has run epochs and now turns replication on states `new` for the replica alone.
-    const isReplicaOnly = statedLog === 'new' && transports && hasLog(config.directory, chain.epoch);
-    const log = isReplicaOnly
-      ? 'existing'
-      : (statedLog ?? (keys.signer ? 'existing' : await logStateOf(config, session.consortium)));
-    const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
-    if (!keys.signer)
-      await advancePastPublished(
-        { ...store, manifest },
-        dependencies.results.progress.published,
-        setup.suite,
-      );
-    const onOprf = (event: OprfEvent): void =>
-      event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
-    const oprf =
-      manifest.oprf && !keys.signer
-        ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
-        : undefined;
-    const node =
-      'endorse' in identity
-        ? await RemoteSignerNode.open({ ...common, signer: identity, onOprf, directory: store.directory })
-        : await Node.open({
-            ...common,
-            ...store,
-            ...setup.proving,
-            ...(setup.reconcile && { reconcile: setup.reconcile }),
-            suite: setup.suite,
-            secrets: identity,
-            oprf,
-          }).finally(() => oprf?.share?.fill(0));
-    if (node instanceof Node && node.droppedBytes > 0)
-      dependencies.log.alert('warn', 'incomplete record dropped', {
-        bytes: node.droppedBytes,
-        reason: `this is expected after a power failure or a full disk; if ${store.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
-      });
-    const { consortium } = session;
-    const replication =
-      transports && !('endorse' in identity)
-        ? await NodeReplication.open({
-            setup,
-            consortium,
-            dependencies,
-            secrets: identity,
-            transports,
-            links,
-            linksFor,
-            statedLog,
-            bankLog: log,
-            onStateChanged: () => periods?.onLogChanged(),
-          }).catch(async (error) => {
-            await node.close();
-            throw error;
-          })
-        : null;
-    if (isMatching(manifest.schema) && !('endorse' in identity))
-      try {
-        if (statedLog === 'new') await createMatchingStore({ ...config, manifest });
-        const replica = replication?.replica ?? null;
-        periods = await NodePeriods.open({
-          setup,
-          dependencies,
-          secrets: identity,
-          replica,
-          send: transport.send,
-          linked,
-        });
-        await periods.start();
-      } catch (error) {
-        await Promise.resolve(replication?.close()).finally(() => node.close());
+  const secrets = await setup.keyring.secretsOf(session.consortium);
+  const links = linksFor({ manifest, identity: secrets });
+  const transport: Transport = {
+    start: (receive) =>
+      links.start((from, bytes) => {
+        monitor.message('received', manifest.banks[from]!.id, bytes.length);
+        const { channel, message } = decodeFrame(bytes);
+        const collector = collectors.find(({ topic }) => topic.channel === channel);
+        if (collector) collector.receive(from, message);
+        else if (channel === 'start-barrier') session.step({ type: 'message', from, bytes: message });
+        else if (!manifest.hasTable && (channel === 'matching' || channel === 'period-requests'))
+          periods?.receive(from, channel, message);
+        // The bank itself handles the remaining channels, or refuses them.
+        else if (channel !== 'succession') receive(from, bytes);
+        else session.step({ type: 'forwarded', from, bytes: message });
+      }),
+    send(to, bytes) {
+      monitor.message('sent', manifest.banks[to]!.id, bytes.length);
+      links.send(to, bytes);
+    },
+    stop: () => links.stop(),
+  };
+  const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
+  const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
+  const host: CollectorHost = {
+    manifest,
+    index: manifest.indexOf(bank),
+    firstEpoch: chain.epoch,
+    history,
+    linked,
+    send: transport.send,
+    wake: dependencies.wake,
+    onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
+    onFailure: (error) => dependencies.log.alert('error', 'seal not co-signed', errorFields(error)),
+  };
+  const signRoot = (epoch: number): Promise<Uint8Array> =>
+    signStoredRoot(node, { manifest, index: host.index, secrets, suite: setup.suite }, epoch);
+  collectors.push(
+    new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
+  );
+  const transports = (config.replication || setup.machine) && shareTransport(transport);
+  const common = {
+    manifest,
+    transport: transports?.epochs ?? transport,
+    onOutput: (event: Output) => session.onOutput(event),
+    onFailure: dependencies.fail,
+  };
+  // A bank that has run epochs and now turns replication on states `new` for the replica alone.
+  const isReplicaOnly = statedLog === 'new' && transports && hasLog(config.directory, chain.epoch);
+  const log = isReplicaOnly ? 'existing' : (statedLog ?? (await logStateOf(config, session.consortium)));
+  const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
+  await advancePastPublished({ ...store, manifest }, dependencies.results.progress.published, setup.suite);
+  const onOprf = (event: OprfEvent): void =>
+    event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
+  const oprf = manifest.oprf
+    ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
+    : undefined;
+  const node = await Node.open({
+    ...common,
+    ...store,
+    ...setup.proving,
+    ...(setup.reconcile && { reconcile: setup.reconcile }),
+    suite: setup.suite,
+    secrets,
+    oprf,
+  }).finally(() => oprf?.share?.fill(0));
+  if (node.droppedBytes > 0)
+    dependencies.log.alert('warn', 'incomplete record dropped', {
+      bytes: node.droppedBytes,
+      reason: `this is expected after a power failure or a full disk; if ${store.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
+    });
+  const { consortium } = session;
+  const replication = transports
+    ? await NodeReplication.open({
+        setup,
+        consortium,
+        dependencies,
+        secrets,
+        transports,
+        links,
+        linksFor,
+        statedLog,
+        bankLog: log,
+        onStateChanged: () => periods?.onLogChanged(),
+      }).catch(async (error) => {
+        await node.close();
         throw error;
-      }
-    const { previous } = session.consortium;
-    let forwarding: PeerTransport | undefined;
+      })
+    : null;
+  if (isMatching(manifest.schema))
     try {
-      if (previous && !keys.signer && previous.manifest.indexOf(bank) >= 0)
-        forwarding = await openForwarding(
-          linksFor,
-          session.consortium,
-          await setup.keyring.secretsOf(previous),
-          config,
-          (from) => session.mayForwardTo(from),
-        );
+      if (statedLog === 'new') await createMatchingStore({ ...config, manifest });
+      const replica = replication?.replica ?? null;
+      periods = await NodePeriods.open({
+        setup,
+        dependencies,
+        secrets,
+        replica,
+        send: transport.send,
+        linked,
+      });
+      await periods.start();
     } catch (error) {
-      dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));
+      await Promise.resolve(replication?.close()).finally(() => node.close());
+      throw error;
     }
-    setup.keyring.erase(session.consortium);
-    const stopForwarding = async (): Promise<void> => {
-      const ending = forwarding?.stop();
-      forwarding = undefined;
-      await ending;
-    };
-    return {
-      collectors,
-      replication,
-      periods,
-      signer: node instanceof Node ? null : node,
-      oprf: node.oprf,
-      stopForwarding,
-      linked,
-      rejection: () => describeRejection(links, manifest.faults),
-      announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
-      status: async () => (node instanceof Node ? node : node.status()),
-      bases: node.bases,
-      baseOf: async (epoch) => {
-        if (!(node instanceof Node)) return node.baseOf(epoch);
-        return node.next.epoch === epoch ? node.base : null;
-      },
-      pruneBases: (before) => node.pruneBases(before),
-      reconcile: (records, options) => node.reconcile(records, options),
-      signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
-      withdraw: async (epoch, run) => node.withdraw(epoch, run),
-      catchUp: async () => node.catchUp(),
-      history,
-      close: () =>
-        Promise.resolve(periods?.close())
-          .finally(() => replication?.close())
-          .finally(() => node.close())
-          .finally(() => Promise.all([stopForwarding(), links.stop()])),
-    };
+  const { previous } = session.consortium;
+  let forwarding: PeerTransport | undefined;
+  try {
+    if (previous && previous.manifest.indexOf(bank) >= 0)
+      forwarding = await openForwarding(
+        linksFor,
+        session.consortium,
+        await setup.keyring.secretsOf(previous),
+        config,
+        (from) => session.mayForwardTo(from),
+      );
   } catch (error) {
-    if ('endorse' in identity) await identity.close();
-    throw error;
+    dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));
   }
+  setup.keyring.erase(session.consortium);
+  const stopForwarding = async (): Promise<void> => {
+    const ending = forwarding?.stop();
+    forwarding = undefined;
+    await ending;
+  };
+  return {
+    collectors,
+    replication,
+    periods,
+    oprf: node.oprf,
+    stopForwarding,
+    linked,
+    rejection: () => describeRejection(links, manifest.faults),
+    announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
+    status: () => node,
+    bases: node.bases,
+    baseOf: (epoch) => (node.next.epoch === epoch ? node.base : null),
+    pruneBases: (before) => node.pruneBases(before),
+    reconcile: (records, options) => node.reconcile(records, options),
+    signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
+    withdraw: (epoch, run) => node.withdraw(epoch, run),
+    catchUp: () => node.catchUp(),
+    history,
+    close: () =>
+      Promise.resolve(periods?.close())
+        .finally(() => replication?.close())
+        .finally(() => node.close())
+        .finally(() => Promise.all([stopForwarding(), links.stop()])),
+  };
 }
 
 async function oprfOptionsOf(

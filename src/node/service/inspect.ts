@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { loadBls } from '../../crypto/bls/load.js';
 import { needsLog, periodMachine } from '../../matching/period/machine.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
@@ -33,7 +33,7 @@ import {
   readConfig,
   storeFolder,
 } from './config.js';
-import { hasJoinedEpoch, loadTransport, signerSocket } from './connected-bank.js';
+import { hasJoinedEpoch, loadTransport } from './connected-bank.js';
 import { type BadRowHandler, readRecords } from './data-source.js';
 import { Keyring } from './keyring.js';
 import {
@@ -51,7 +51,7 @@ import type { NodeSetup } from './types.js';
 /** The options of {@link inspectNode}. */
 export interface InspectOptions {
   /**
-   * Whether to also check what a running node would wait for: the export, the signer, the OPRF key share and
+   * Whether to also check what a running node would wait for: the export, the OPRF key share and
    * upcoming manifests.
    */
   readonly thorough?: boolean;
@@ -103,7 +103,7 @@ export async function inspectNode(
       : null;
   await checkKeys(checked, consortium, keyring, options);
   let proving: NodeSetup['proving'] = {};
-  if (consortium && keys?.keystore) {
+  if (consortium && keys) {
     await checked.check('proofKeys', async () => {
       if (proofKeys)
         proving = {
@@ -169,7 +169,7 @@ function checkRecords(
   consortium: ConsortiumConfiguration | undefined,
   { records, embedded }: InspectOptions,
 ): void {
-  const { data, epochs, keys } = checked.valid;
+  const { data, epochs } = checked.valid;
   if (consortium && isMatching(consortium.manifest.schema)) {
     if (!records && !embedded && isAbsent(checked, 'data'))
       checked.report('data', 'is missing; matching needs data, or the option records of openBank');
@@ -178,9 +178,7 @@ function checkRecords(
   if ((data || records) && consortium?.manifest.hasTable === false)
     checked.report(records ? 'records' : 'data', 'has no effect, because the consortium has no table');
   if (records || embedded || !isAbsent(checked, 'data')) return;
-  // Without a table, a signer can only be there for the replicated log and the decisions.
-  const isSignerReplicating = keys?.signer && consortium?.manifest.hasTable === false;
-  if (isAbsent(checked, 'replication') && !isSignerReplicating)
+  if (isAbsent(checked, 'replication'))
     checked.report(
       'data',
       'is missing; a node needs data for epochs (or the option records of openBank), or replication, or both',
@@ -216,13 +214,7 @@ async function checkReplication(
   checked: CheckedConfig,
   options: InspectOptions,
 ): Promise<NodeSetup['machine']> {
-  const { replication, keys } = checked.valid;
-  if (replication && keys?.signer)
-    checked.report(
-      'replication',
-      'needs keys.keystore; with a remote signer, run replicaService and decisionService in the signer (docs/guides/signer.md)',
-    );
-  const file = replication?.machine;
+  const file = checked.valid.replication?.machine;
   if (!file) return undefined;
   await checked.check('replication', loadSqlite);
   await checkReplica(checked, options);
@@ -236,13 +228,11 @@ async function checkMatching(
   suite: Suite,
   options: InspectOptions,
 ): Promise<NodeSetup['machine']> {
-  const { replication, keys, directory } = checked.valid;
+  const { replication, directory } = checked.valid;
   await checked.check('manifest', () => expectMatchingManifest(manifest));
   if (previous) await checked.check('successors', () => expectCanSucceed(manifest.schema));
-  if (keys?.signer) checked.report('keys.signer', 'does not sign for matching: give keys.keystore instead');
   if (replication?.machine)
     checked.report('replication.machine', 'must be left out, because matching runs its own state machine');
-  if (keys?.signer) return undefined;
   if (directory && options.log !== 'new' && !hasMatchingStore(directory))
     checked.report(
       'directory',
@@ -311,11 +301,8 @@ async function checkKeys(
 ): Promise<void> {
   const { keys, bank, successors } = checked.valid;
   if (!keys) return;
-  const { keystore, signer } = keys;
+  const { keystore } = keys;
   const passwordFile = options.password === undefined ? keys.passwordFile : undefined;
-  if (signer ? (keystore ?? passwordFile) : !keystore)
-    return checked.report('keys', 'must have either a keystore or a signer');
-  if (!keystore) return;
   if (passwordFile) await checked.check('keys.passwordFile', () => expectPermissions(passwordFile, 'secret'));
   if (passwordFile && !existsSync(passwordFile))
     checked.report('keys.passwordFile', `${passwordFile} is not there`);
@@ -363,12 +350,6 @@ async function checkRuntimeInputs(
     consortium.chain.epoch,
     directory && isUsable('directory') ? readProgress(directory).published : 0,
   );
-  const socket = keys?.signer && signerSocket(keys.signer, consortium);
-  if (socket && !existsSync(socket))
-    checked.report(
-      'keys.signer',
-      `${socket} is not there: does the signer run, and may this user enter ${dirname(socket)}?`,
-    );
   if (directory && isUsable('directory') && consortium.manifest.hasTable) {
     const bases = basesPath(storeFolder(directory, consortium.chain.epoch));
     await checked.check('directory', () => expectBaseStore(bases, consortium.manifest));
@@ -411,7 +392,7 @@ async function checkRuntimeInputs(
       for (const { id } of manifest.banks)
         if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
           checked.report(`peers.${id}`, `is missing, and needed from epoch ${from}`);
-      if (keys?.keystore && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
+      if (keys && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
         (await keyring?.shareOf(upcoming))?.fill(0);
     });
   }

@@ -58,7 +58,7 @@ export class Keyring {
     const secrets = await this.secretsOf(consortium);
     const { manifest } = consortium;
     if (!manifest.oprf) return null;
-    const folder = sharesBeside(keys.keystore!);
+    const folder = sharesBeside(keys.keystore);
     return onMissing
       ? readShareIfPresent(folder, manifest, bank, secrets, onMissing)
       : readShare(folder, manifest, bank, secrets);
@@ -68,9 +68,10 @@ export class Keyring {
    * Erases the OPRF key shares of all configurations before the one in force.
    * @throws `OUTPUT_FAILED`
    */
-  eraseSharesBefore(consortium: ConsortiumConfiguration): void {
+  eraseSharesBefore({ manifest: { oprf }, previous }: ConsortiumConfiguration): void {
     const { bank, keys } = this.config;
-    if (keys.keystore) eraseFormerShares(sharesBeside(keys.keystore), bank, consortium);
+    for (let former = previous; oprf && former?.manifest.oprf; former = former.previous)
+      eraseShare(sharesBeside(keys.keystore), former.manifest.oprf, bank, oprf);
   }
 
   /** Overwrites the secrets in memory, except those of the configuration `keep`. */
@@ -88,21 +89,4 @@ export class Keyring {
     if (!passwordFile) this.#password = password;
     return unlockKeystore(file, { password, maxKdfCost }, this.suite.bls, this.terminal);
   }
-}
-
-/**
- * Erases a bank's OPRF key shares of all configurations before the one in force.
- * @returns the erased files
- * @throws `OUTPUT_FAILED`
- * @internal
- */
-export function eraseFormerShares(
-  folder: string,
-  bank: string,
-  { manifest: { oprf }, previous }: ConsortiumConfiguration,
-): string[] {
-  const files: string[] = [];
-  for (let consortium = previous; oprf && consortium?.manifest.oprf; consortium = consortium.previous)
-    files.push(...eraseShare(folder, consortium.manifest.oprf, bank, oprf));
-  return files;
 }

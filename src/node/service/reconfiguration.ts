@@ -30,7 +30,7 @@ import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
-import type { RemoteSignerNode } from '../host/remote-signer-node.js';
+import type { Node } from '../host/node.js';
 import type { Membership, PeerTransport } from '../transport/types.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
@@ -194,7 +194,7 @@ export function nextConfiguration(
 export async function storeAssembled(
   current: Manifest,
   { successor, epoch, signatures }: Omit<Reconfiguration, 'predecessor'>,
-  node: Pick<RemoteSignerNode, 'history'>,
+  node: Pick<Node, 'history'>,
   folder: string,
   suite: Suite,
 ): Promise<boolean> {

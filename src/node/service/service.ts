@@ -72,11 +72,8 @@ const FIRST_RETRY_MS = 250;
 const LAST_RETRY_MS = 8000;
 /** The jump of the wall clock against the monotonic clock above which the operator is warned. */
 const CLOCK_JUMP_MS = 5000;
-/**
- * The codes of errors that clear when disk space is freed or the signer is back. Any other error ends the
- * process.
- */
-const TRANSIENT_ERRORS = /^(LOG_FAILED|OUTPUT_FAILED|SIGNER_(UNREACHABLE|BUSY|CLOSED))$/;
+/** The codes of errors that clear when disk space is freed. Any other error ends the process. */
+const TRANSIENT_ERRORS = /^(LOG_FAILED|OUTPUT_FAILED)$/;
 
 /**
  * Runs a bank's node from start to stop, with a new {@link Session} for each manifest and after each
@@ -137,11 +134,6 @@ export class NodeService {
     return this.#isResumed;
   }
 
-  /** The connection to the bank's remote signer, or null if there is none now. */
-  get signer(): ConnectedBank['signer'] {
-    return this.#bank?.signer ?? null;
-  }
-
   /** Whether the node has records, and so takes part in epochs. */
   get hasRecords(): boolean {
     return Boolean(this.setup.records ?? this.#config.data);
@@ -191,10 +183,6 @@ export class NodeService {
   stop(): void {
     this.#stopAt = this.#stopAt === null ? performance.now() + this.#config.stopMs : 0;
     this.log.write('info', 'stopping');
-    // A starting node may be waiting for its remote signer, which answers only once other banks have
-    // confirmed it. Closing the bank aborts that wait. The session closes the bank again, and receives any
-    // error.
-    if (!this.#isResumed) this.#bank?.close().catch(() => {});
     this.#wake();
   }
 
@@ -396,17 +384,15 @@ export class NodeService {
    * and `data` reread from `node.json`.
    */
   async #prepare(consortium: ConsortiumConfiguration, onNoShare?: () => void): Promise<NodeConfig> {
-    const { bank, keys } = this.#config;
+    const { bank } = this.#config;
     if (consortium.manifest.indexOf(bank) < 0) return this.#config;
     const checked = readConfig(this.setup.source);
     const { peers, data } = checked.orThrow();
     for (const { id } of consortium.manifest.banks)
       if (id !== bank && !this.setup.transport && !Object.hasOwn(peers, id))
         usageError(`${checked.file}: peers has no address of ${id}`);
-    if (!keys.signer) {
-      expectProver({ ...this.setup.proving, manifest: consortium.manifest });
-      (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
-    }
+    expectProver({ ...this.setup.proving, manifest: consortium.manifest });
+    (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
     return { ...this.#config, peers, data };
   }
 

@@ -115,7 +115,6 @@ export class Session {
         follow: config.epochs.follow.map((bank) => manifest.indexOf(bank)),
         schedule,
         served: results.progress.served,
-        canForward: !config.keys.signer,
         verify: (bank, epoch, consortiumId, signature) => {
           const statement = reconfigurationStatement(epoch, { consortiumId });
           const digest = statementDigest(manifest.consortiumId, statement);
@@ -225,7 +224,7 @@ export class Session {
   async resume(connected: ConnectedBank): Promise<void> {
     const { manifest, chain } = this.consortium;
     const { results, config } = this.dependencies;
-    const { next } = await connected.status();
+    const { next } = connected.status();
     let run = 0;
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
       const page = (await connected.history(epoch)) ?? [];
@@ -242,16 +241,16 @@ export class Session {
   /**
    * Lets the barrier take its decisions, and carries them out.
    * @param mayEnter whether the bank may move towards a run for which it has not yet announced `go`
-   * @throws the errors of the store, the signer and the file system
+   * @throws the errors of the store and the file system
    */
   async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
     const { epoch, barrier } = this;
     if (this.#statusEpoch < epoch) {
       this.#statusEpoch = epoch;
-      ({ abstains: this.#abstains, evidence: this.evidence } = await connected.status());
+      ({ abstains: this.#abstains, evidence: this.evidence } = connected.status());
     }
     if (connected.oprf) await this.oprf!.poll(connected.oprf);
-    if (!this.#base) await this.#takeBase(connected);
+    if (!this.#base) this.#takeBase(connected);
     const facts = this.#facts(connected, mayEnter && epoch === this.epoch && this.#base !== null);
     const { persist, send, output } = barrier.step(facts, now());
     if (output.some(({ type }) => type === 'store')) {
@@ -274,10 +273,8 @@ export class Session {
   }
 
   /** Looks for the base of the current epoch. The reader gets it at once, so that the next read need not wait. */
-  async #takeBase(connected: ConnectedBank): Promise<void> {
-    const { epoch } = this;
-    const base = await connected.baseOf(epoch);
-    if (epoch !== this.epoch) return;
+  #takeBase(connected: ConnectedBank): void {
+    const base = connected.baseOf(this.epoch);
     this.#lacksBase = !base;
     if (!base) return;
     this.#base = base;
@@ -418,7 +415,7 @@ export class Session {
       claims: info.claims,
       ...runFields(run),
     });
-    // The seal arrives as an output, even if a remote signer began the epoch for an earlier process.
+    // The seal arrives as an output.
     connected.reconcile(claims, { epoch, run }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });

@@ -4,7 +4,6 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
 import type { Node } from '../host/node.js';
 import type { NodeOptions } from '../host/node-options.js';
-import type { RemoteSignerNode } from '../host/remote-signer-node.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { ReplicationAccess } from '../operator/replication-api.js';
 import type { Membership, PeerTransport, TransportFactory } from '../transport/types.js';
@@ -45,26 +44,24 @@ export type LinksFor = (
   peers?: NodeConfig['peers'],
 ) => PeerTransport;
 
-/** A running bank with its links, whether it holds its keys or uses a remote signer. */
+/** A running bank with its links. */
 export interface ConnectedBank
   extends Pick<
-    RemoteSignerNode,
+    Node,
     'reconcile' | 'withdraw' | 'signReconfiguration' | 'catchUp' | 'history' | 'oprf' | 'close'
   > {
   /** Returns the bank's progress and the evidence that it holds. */
-  status(): Promise<Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>>;
+  status(): Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>;
   /** The bases that this process holds. */
   readonly bases: BaseStore;
   /** Returns the base of an epoch, or null if it is not the first unsealed one or the base is being fetched. */
-  baseOf(epoch: number): Promise<Base | null>;
+  baseOf(epoch: number): Base | null;
   /** Deletes the bases that were stored before the one with this root. */
   pruneBases(before: Uint8Array): void;
   /** One collector for each kind of signature that executors add after a seal. */
   readonly collectors: readonly SealSignatureCollector[];
   /** The replicated log and the decisions, if `node.json` turns them on. */
   readonly replication: (ReplicationAccess & { readonly reconfiguration: LogReconfiguration | null }) | null;
-  /** The connection to the bank's remote signer, if it has one. */
-  readonly signer: RemoteSignerNode | null;
   /** Closes the links under the previous manifest. */
   stopForwarding(): Promise<void>;
   /** Returns the indices of the banks whose link is up. */

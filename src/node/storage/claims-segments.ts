@@ -1,5 +1,5 @@
 /**
- * Encodes a bank's claims as a sequence of segments, for its files and for its signer. The first segment names the
+ * Encodes a bank's claims as a sequence of segments, for its files. The first segment names the
  * base and the removed rows, and each further one has about a megabyte of records. The claims of a first epoch are
  * the whole table, so they are never encoded as a whole.
  */

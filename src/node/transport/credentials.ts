@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { identity } from '../../crypto/keys/identity.js';
-import { endorseLink, verifyLinkEndorsement } from '../signer/link-endorsement.js';
 import { type Hello, helloFrame } from './link.js';
+import { endorseLink, verifyLinkEndorsement } from './link-endorsement.js';
 import { badOption, linkError } from './link-error.js';
 import type { VerifiedPeer } from './peer.js';
 import type { LinkRefusal, Membership } from './types.js';

@@ -7,7 +7,7 @@ import { badOption } from './link-error.js';
  * @stable
  */
 export interface LinkLimits {
-  /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for the header that a signer adds. */
+  /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for headers. */
   readonly maxMessageBytes: number;
   /**
    * The maximum bytes queued for one peer, above which the oldest messages are dropped. It must be at least

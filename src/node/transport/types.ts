@@ -1,6 +1,5 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Signer } from '../host/signer.js';
 import type { Transport } from '../host/transport.js';
 import type { LinkLimits } from './limits.js';
 
@@ -66,7 +65,7 @@ export interface Membership {
    * The bank's own secrets, or its signer: whichever signs (endorses) the ephemeral key of its connections.
    * Banks need not all make the same choice.
    */
-  readonly identity: BankSecrets | Pick<Signer, 'endorse'>;
+  readonly identity: BankSecrets | { endorse(transport: string, key: Uint8Array): Promise<Uint8Array> };
   /** Whether to dial the other banks; true by default. Links that do not dial still accept connections. */
   readonly dial?: boolean | undefined;
   /**

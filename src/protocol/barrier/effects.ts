@@ -29,8 +29,6 @@ export interface BarrierOptions {
   readonly schedule: Schedule;
   /** The run of the last `served` output. */
   readonly served: number;
-  /** Whether the bank can forward a reconfiguration after it has left the old manifest. */
-  readonly canForward: boolean;
   /** Verifies a bank's signature on the reconfiguration to `successor` at `epoch`. */
   verify(bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array): boolean;
   /** The last entry that the barrier persisted under this manifest. */

@@ -72,7 +72,7 @@ export class ReconfigurationHandshake {
   /** Signs, collects signatures and has the reconfiguration stored, as far as the statuses allow. */
   advance(board: StatusBoard, outbox: Outbox<BarrierOutput>, now: number): void {
     const { epoch, successor, options } = this;
-    const { size, quorum } = options.thresholds;
+    const { quorum } = options.thresholds;
     const consents = this.#matchingConsents(board);
     for (const [bank, { signature }] of consents) if (signature) this.#collect(bank, signature);
     // A bank also signs once it has the signatures of a quorum, because others may lack a Byzantine bank's.
@@ -83,9 +83,8 @@ export class ReconfigurationHandshake {
       outbox.output({ type: 'sign', epoch, successor });
     }
     if (this.isDone) {
-      // A bank that can forward the reconfiguration to absent banks later need not wait for them.
-      const awaited = options.canForward ? board.present : Array.from({ length: size }, (_, bank) => bank);
-      const isKnown = awaited.every((bank) => consents.get(bank)?.done);
+      // Absent banks are not waited for, because the reconfiguration is forwarded to them later.
+      const isKnown = board.present.every((bank) => consents.get(bank)?.done);
       this.leaveAt = Math.min(this.leaveAt, now + (isKnown ? options.delta : options.lingerMs));
     } else if (this.signatures.size >= quorum && now >= this.assembleAt) {
       this.assembleAt = now + RETRY_MS;

@@ -135,7 +135,6 @@ export class HonestNode implements SimNode {
       follow: settings.follow,
       schedule: new Schedule(after, since),
       served,
-      canForward: true,
       verify: verifySignature,
       saved: entry,
       stored: records ?? undefined,

@@ -8,12 +8,12 @@ import { concordat } from '../built.js';
 const cwd = mkdtempSync(`${tmpdir()}/concordat-attack-`);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-it('refuses to attack without --staging, without a keystore, or with an unknown strategy or trigger', async () => {
+it('refuses to attack without --staging, or with an unknown strategy or trigger', async () => {
   const manifest = manifestDocument((await consortium(4, 1)).manifest);
   const peers = Object.fromEntries([0, 1, 2, 3].map((i) => [`bank-${i}`, `127.0.0.1:${1 + i}`]));
   const node = {
     bank: 'bank-0',
-    keys: { signer: 'socket' },
+    keys: { keystore: 'keystore.json' },
     listen: peers['bank-0'],
     peers,
     data: { source: 'records.csv' },
@@ -23,7 +23,6 @@ it('refuses to attack without --staging, without a keystore, or with an unknown 
   for (const [message, ...args] of [
     ['consortium for tests', 'silent'],
     ['consortium for tests', 'silent', '--staging=00'],
-    ['needs the keystore', 'silent', `--staging=${manifest.consortiumId}`],
     ['no adversary', 'kind'],
     ['--trigger', 'silent', '--trigger={'],
     ['--trigger', 'silent', '--trigger={"kind":"after","received":"rumour"}'],

@@ -5,9 +5,7 @@ import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
 import { signStatement } from '../../../src/node/ledger/statements.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { serveSigner } from '../../../src/node/signer/serve.js';
-import { KEYS, MANIFEST, suite, until, World } from '../../node/service/world.js';
+import { KEYS, suite, until, World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
 import { ledgerAt, worked } from './breaks-fixture.js';
@@ -98,173 +96,138 @@ describe('ten epochs, three teams, 40 breaks', () => {
   });
 });
 
-it.each(['keystores', 'signers'])(
-  'nodes with %s seal a correction, and resolutions take two people',
-  async (kind) => {
-    const world = new World();
-    const hasSigners = kind === 'signers';
-    await world.configure({
-      epochs: { gatherMs: 30_000 },
-      ...(hasSigners && { keys: { signer: 'state/socket' } }),
-    });
-    const stops: (() => Promise<void>)[] = [];
-    for (const [i, bank] of [...(hasSigners ? 'abcd' : '')].entries()) {
-      const signer = await LocalSigner.open({
-        manifest: MANIFEST,
-        bank,
-        suite,
-        secrets: KEYS[i]!.secrets,
-        directory: world.at(`${bank}/signer`),
-        record: 'new',
-        anchor: null,
-      });
-      stops.push(await serveSigner(signer, world.at(`${bank}/state/socket`), () => {}), () => signer.close());
-    }
-    onTestFinished(async () => {
-      await world.halt();
-      for (const stop of stops) await stop();
-      world.remove();
-    });
-    const withKeys = (bank: string, line: string) =>
-      hasSigners && /^(policy|promise)/.test(line)
-        ? `${line} --keystore ${bank}/keystore.json --password-file password`
-        : line;
-    const attempt = (bank: string, line: string) =>
-      concordat(
-        world.path,
-        'breaks',
-        ...withKeys(bank, line).split(' '),
-        ...(bank ? ['--config', `${bank}/node.json`] : []),
-      );
-    const said = async (bank: string, line: string) => {
-      const { stdout, stderr } = await attempt(bank, line);
-      expect(stderr).toBe('');
-      return stdout;
-    };
-    const refusal = async (line: string, why: string) =>
-      expect((await attempt('a', line)).stderr).toContain(why);
-    const epoch = async (number: number) => {
-      world.request('ab');
-      expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
-      return world.table('c', number);
-    };
-    const writeDataset = (bank: string, second: string) =>
-      world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
-    for (const bank of 'abcd') writeDataset(bank, bank === 'a' ? '<i>' : 'z');
-    await world.start('abcd', hasSigners ? {} : { log: 'new' });
-    expect(await epoch(0)).toContain('1,\n');
-
-    const people = [];
-    for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
-      people.push({ name, may, key: (await said('', `person ${name}.pem`)).trim() });
-    await refusal(
-      `policy ${world.write('people.json', [people[0], { ...people[0], name: 'twin' }])}`,
-      'two people have the same key',
-    );
-    await said('a', `policy ${world.write('people.json', people)}`);
-    const [split, own] = JSON.parse(await said('a', 'list --json')).breaks.map(
-      ({ id }: { id: string }) => id,
-    );
-    await said('a', `assign ${own} --to ann --key cy.pem`);
-    await refusal(`resolve ${own} --approve --key bob.pem`, 'no proposal');
-    await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
-    await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason must be one of');
-    await said('a', `resolve ${own} --reason timing --key ann.pem`);
-    await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
-    await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
-    await said('a', `resolve ${own} --approve --key bob.pem`);
-    await said('c', `adopt ${JSON.parse(await said('a', `promise ${split} --by 1 --json`)).files[0]}`);
-
-    const ledger = await ledgerAt(world.at('a/node.json'));
-    const token = 'a1'.repeat(32);
-    const server = await serveOperator({
-      host: '127.0.0.1',
-      port: 0,
-      token,
-      ledger,
-      results: world.at('a/results'),
-      monitor: world.nodes.get('a')!.service.monitor,
-      requestEpoch: () => ({ epoch: 0 }),
-    });
-    onTestFinished(() => server.close());
-    const headers = { authorization: `Bearer ${token}` };
-    const post = async (body: unknown) =>
-      (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
-    const act = {
-      ...ledger.statementHeader(),
-      previous: ledger.journal.head,
-      type: 'comment',
-      by: 'cy',
-      break: own,
-      facts: ledger.row(own).facts,
-      comment: '<i>',
-    };
-    const { sign: pen } = loadPersonKey(ledger, world.at('cy.pem'));
-    for (const bad of [
-      null,
-      signStatement({ ...act, by: 'bob' }, pen),
-      signStatement({ ...act, facts: 'old' }, pen),
-    ])
-      expect(await post(bad)).toBe(409);
-    expect([
-      await post(signStatement(act, pen)),
-      await post(signStatement(act, pen)),
-      await post('x'.repeat(2 ** 14)),
-    ]).toEqual([201, 409, 413]);
-    for (const path of [`/ledger/${own}`, '/ledger.csv'])
-      expect((await fetch(server.url + path)).status).toBe(401);
-    expect(await (await fetch(`${server.url}/ledger/${own}`, { headers })).text()).toMatch(
-      /^(?!.*<i>).*cy: comment/,
-    );
-
-    expect(await epoch(1)).toContain('1,\n');
-    expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
-    expect(await said('c', 'list')).toMatch(/open.*broken/);
-    const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
-    await until(
-      () =>
-        existsSync(world.at('d/results/000001.signers.json')) &&
-        world.json('d/results/000001.signers.json').signatures!.length > 1,
-    );
-    expect((await run('receipt d/results/000001 --key 2')).stderr).toBe('');
-    expect(await run('verify --receipt receipt.json')).toMatchObject({ code: 0, stderr: '' });
-    const exportTo = (out: string) =>
-      concordat(world.path, 'export', '--config', 'd/node.json', '--out', out);
-    expect((await exportTo('d/results/000000')).stderr).toContain('would be overwritten');
-    const exported = await exportTo('table');
-    expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
-    expect((await run('verify table/seal.json --result table/reconciled.csv')).code).toBe(0);
-    const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
-    (await ledger.refresh()).adopt(
-      signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
-    );
-    expect(ledger.promises(idle.key)).toMatchObject([
-      { verdict: 'unproven', why: expect.stringContaining('nothing that it had to fix') },
-    ]);
-    // What follows restarts the banks, which signers outlive.
-    if (hasSigners) return;
-
+it('nodes seal a correction, and resolutions take two people', async () => {
+  const world = new World();
+  await world.configure({ epochs: { gatherMs: 30_000 } });
+  onTestFinished(async () => {
     await world.halt();
-    await world.start('abcd');
-    writeDataset('a', 'worse');
-    expect(await epoch(2)).toContain('1,\n');
-    expect(await said('a', `show ${own}`)).toContain('divergent, open');
-    for (const bank of 'cd') world.write(`${bank}/data.csv`, 'k,v\n1,x\n2,z\n');
-    expect(await epoch(3)).toContain('1,x\n');
-    expect(await said('a', `show ${split}`)).toContain('unresolved, cleared');
-    expect(await said('a', 'verify')).toContain('4 seals');
-    await said('a', 'export all.csv');
-    expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
+    world.remove();
+  });
+  const attempt = (bank: string, line: string) =>
+    concordat(world.path, 'breaks', ...line.split(' '), ...(bank ? ['--config', `${bank}/node.json`] : []));
+  const said = async (bank: string, line: string) => {
+    const { stdout, stderr } = await attempt(bank, line);
+    expect(stderr).toBe('');
+    return stdout;
+  };
+  const refusal = async (line: string, why: string) =>
+    expect((await attempt('a', line)).stderr).toContain(why);
+  const epoch = async (number: number) => {
+    world.request('ab');
+    expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
+    return world.table('c', number);
+  };
+  const writeDataset = (bank: string, second: string) =>
+    world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
+  for (const bank of 'abcd') writeDataset(bank, bank === 'a' ? '<i>' : 'z');
+  await world.start('abcd', { log: 'new' });
+  expect(await epoch(0)).toContain('1,\n');
 
-    // A bank that stays away has fixed nothing.
-    await world.halt();
-    for (const bank of 'bcd') world.alter(`${bank}/node.json`, { epochs: { gatherMs: 0 } });
-    await world.start('bcd');
-    world.request('bc');
-    await world.sealed('bcd', 4);
-    expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
-      expect.objectContaining({ key: '2', last: 3, age: 5 }),
-    );
-    expect(world.lines.filter(({ msg }) => /^evidence/.test(String(msg)))).toEqual([]);
-  },
-);
+  const people = [];
+  for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
+    people.push({ name, may, key: (await said('', `person ${name}.pem`)).trim() });
+  await refusal(
+    `policy ${world.write('people.json', [people[0], { ...people[0], name: 'twin' }])}`,
+    'two people have the same key',
+  );
+  await said('a', `policy ${world.write('people.json', people)}`);
+  const [split, own] = JSON.parse(await said('a', 'list --json')).breaks.map(({ id }: { id: string }) => id);
+  await said('a', `assign ${own} --to ann --key cy.pem`);
+  await refusal(`resolve ${own} --approve --key bob.pem`, 'no proposal');
+  await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
+  await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason must be one of');
+  await said('a', `resolve ${own} --reason timing --key ann.pem`);
+  await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
+  await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
+  await said('a', `resolve ${own} --approve --key bob.pem`);
+  await said('c', `adopt ${JSON.parse(await said('a', `promise ${split} --by 1 --json`)).files[0]}`);
+
+  const ledger = await ledgerAt(world.at('a/node.json'));
+  const token = 'a1'.repeat(32);
+  const server = await serveOperator({
+    host: '127.0.0.1',
+    port: 0,
+    token,
+    ledger,
+    results: world.at('a/results'),
+    monitor: world.nodes.get('a')!.service.monitor,
+    requestEpoch: () => ({ epoch: 0 }),
+  });
+  onTestFinished(() => server.close());
+  const headers = { authorization: `Bearer ${token}` };
+  const post = async (body: unknown) =>
+    (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
+  const act = {
+    ...ledger.statementHeader(),
+    previous: ledger.journal.head,
+    type: 'comment',
+    by: 'cy',
+    break: own,
+    facts: ledger.row(own).facts,
+    comment: '<i>',
+  };
+  const { sign: pen } = loadPersonKey(ledger, world.at('cy.pem'));
+  for (const bad of [
+    null,
+    signStatement({ ...act, by: 'bob' }, pen),
+    signStatement({ ...act, facts: 'old' }, pen),
+  ])
+    expect(await post(bad)).toBe(409);
+  expect([
+    await post(signStatement(act, pen)),
+    await post(signStatement(act, pen)),
+    await post('x'.repeat(2 ** 14)),
+  ]).toEqual([201, 409, 413]);
+  for (const path of [`/ledger/${own}`, '/ledger.csv'])
+    expect((await fetch(server.url + path)).status).toBe(401);
+  expect(await (await fetch(`${server.url}/ledger/${own}`, { headers })).text()).toMatch(
+    /^(?!.*<i>).*cy: comment/,
+  );
+
+  expect(await epoch(1)).toContain('1,\n');
+  expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
+  expect(await said('c', 'list')).toMatch(/open.*broken/);
+  const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
+  await until(
+    () =>
+      existsSync(world.at('d/results/000001.signers.json')) &&
+      world.json('d/results/000001.signers.json').signatures!.length > 1,
+  );
+  expect((await run('receipt d/results/000001 --key 2')).stderr).toBe('');
+  expect(await run('verify --receipt receipt.json')).toMatchObject({ code: 0, stderr: '' });
+  const exportTo = (out: string) => concordat(world.path, 'export', '--config', 'd/node.json', '--out', out);
+  expect((await exportTo('d/results/000000')).stderr).toContain('would be overwritten');
+  const exported = await exportTo('table');
+  expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
+  expect((await run('verify table/seal.json --result table/reconciled.csv')).code).toBe(0);
+  const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
+  (await ledger.refresh()).adopt(
+    signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
+  );
+  expect(ledger.promises(idle.key)).toMatchObject([
+    { verdict: 'unproven', why: expect.stringContaining('nothing that it had to fix') },
+  ]);
+
+  await world.halt();
+  await world.start('abcd');
+  writeDataset('a', 'worse');
+  expect(await epoch(2)).toContain('1,\n');
+  expect(await said('a', `show ${own}`)).toContain('divergent, open');
+  for (const bank of 'cd') world.write(`${bank}/data.csv`, 'k,v\n1,x\n2,z\n');
+  expect(await epoch(3)).toContain('1,x\n');
+  expect(await said('a', `show ${split}`)).toContain('unresolved, cleared');
+  expect(await said('a', 'verify')).toContain('4 seals');
+  await said('a', 'export all.csv');
+  expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
+
+  // A bank that stays away has fixed nothing.
+  await world.halt();
+  for (const bank of 'bcd') world.alter(`${bank}/node.json`, { epochs: { gatherMs: 0 } });
+  await world.start('bcd');
+  world.request('bc');
+  await world.sealed('bcd', 4);
+  expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
+    expect.objectContaining({ key: '2', last: 3, age: 5 }),
+  );
+  expect(world.lines.filter(({ msg }) => /^evidence/.test(String(msg)))).toEqual([]);
+});

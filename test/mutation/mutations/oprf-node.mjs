@@ -155,15 +155,6 @@ export const oprfNode = [
     alarm: /^budget:/,
   },
   {
-    name: 'oprf-node-unanchored',
-    fault: "leaves the counts out of a signer's record",
-    guarantee: "a backup refills a signer's budgets",
-    edits: [{ file: 'node/host/node.ts', find: 'this.#oprf?.granted ?? 0', replace: '0' }],
-    campaign: 'oprf-node',
-    attack: 'a signer',
-    alarm: /^budget:/,
-  },
-  {
     name: 'oprf-node-forgets-batches',
     fault: 'does not record a batch before requesting it',
     guarantee: 'a crash costs budget',

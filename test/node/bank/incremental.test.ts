@@ -3,8 +3,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { readListFile, StoredResults } from '../../../src/node/service/stored-result.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { serveSigner } from '../../../src/node/signer/serve.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
@@ -119,26 +117,6 @@ describe('an epoch after the first', () => {
       .slice(from)
       .filter(({ bank, msg }) => bank === 'a' && msg === 'OPRF outputs complete');
     expect(evaluations.reduce((sum, { obtained }) => sum + (obtained as number), 0)).toBe(1);
-  });
-
-  it('runs in remote signers, whose hosts copy the bases', async () => {
-    const manifest = await configure('shared', { keys: { signer: 'state/socket' } });
-    for (const [i, bank] of BANKS.entries()) {
-      const own = { bank, secrets: KEYS[i]!.secrets, directory: world.at(`${bank}/signer`) };
-      const signer = await LocalSigner.open({ ...own, manifest, suite, record: 'new', anchor: null });
-      world.onClose(await serveSigner(signer, world.at(`${bank}/state/socket`)));
-      world.onClose(() => signer.close());
-      // A host has no write-ahead log to create.
-      world.banks.set(bank, undefined as never);
-    }
-    await expectTwoEpochs();
-
-    await world.bank('a').close();
-    rmSync(world.at('a/state/from-0'), { recursive: true });
-    await world.open('a', { records });
-    table.set(3, 'new');
-    expect((await world.seal(2))[0]).toMatchObject({ state: 'complete', changesSince: 1 });
-    expect(world.table('a', 2)).toBe(tableText());
   });
 
   it('gets no claim from a damaged page: the bank fetches the sealed table again, and takes part', async () => {

@@ -15,18 +15,11 @@ import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import type { RecordsRequest } from '../../../src/node/service/record-reader.js';
-import { loadMachine } from '../../../src/node/service/replication.js';
 import { Session } from '../../../src/node/service/session.js';
-import { decisionService } from '../../../src/node/signer/decision-service.js';
-import { epochService } from '../../../src/node/signer/epoch-service.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { replicaService } from '../../../src/node/signer/replica-service.js';
-import { serveSigner } from '../../../src/node/signer/serve.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
-import { MemoryStore } from '../../../src/replication/state/store.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
 import { build, ROOT } from '../../cli/built.js';
 import { COUNTING_MACHINE } from '../service/ledger-api.js';
@@ -201,34 +194,6 @@ describe('an embedded bank', () => {
     await world.configure({ replication: { machine: '../machine.mjs' } });
     world.write('machine.mjs', COUNTING_MACHINE);
     await world.open(BANKS);
-    await expectReplication();
-  });
-
-  it('does the same, and seals epochs, with its keys in a signer', async () => {
-    await world.configure({ keys: { signer: 'state/socket' } });
-    const machine = await loadMachine(world.write('machine.mjs', COUNTING_MACHINE));
-    for (const [i, bank] of BANKS.entries()) {
-      const signer = await LocalSigner.open({
-        manifest: MANIFEST,
-        bank,
-        suite,
-        secrets: KEYS[i]!.secrets,
-        directory: world.at(`${bank}/signer`),
-        record: 'new',
-        anchor: null,
-        services: [
-          epochService(),
-          decisionService({ permit: ({ attempt }) => attempt === 1 }),
-          replicaService(() => ({ machine, store: new MemoryStore(), permit: () => true })),
-        ],
-      });
-      const stop = await serveSigner(signer, world.at(`${bank}/state/socket`), () => {});
-      world.onClose(() => stop().finally(() => signer.close()));
-    }
-    await expect(world.open('a', { rules: {} })).rejects.toThrow(/give them to epochService/);
-    // The signers wait for each other, so this would never end if a bank waited for its signer while opening.
-    await world.open(BANKS, { writeAheadLog: undefined });
-    expect((await world.seal(0))[0]!.rows).toEqual(ROWS);
     await expectReplication();
   });
 });

@@ -54,7 +54,6 @@ it('the check of a node names what matching cannot work with', async () => {
   world.write('a/data.csv', 'id,ref,amount\n1,A,5\n');
   expect(await problems({})).toBe('');
   expect(await problems({ data: undefined })).toContain('matching needs data');
-  expect(await problems({ keys: { signer: 'socket' } })).toContain('does not sign for matching');
   expect(await problems({ replication: { machine: 'm.mjs' } })).toContain('runs its own state machine');
   expect(await problems({}, { log: 'lost' })).toContain('Lost open items cannot be recovered');
   world.write('a/data.csv', 'id,ref,amount\n1,A,5\n1,B,5\n');

@@ -1,6 +1,7 @@
 // What disks, operators and peers do to a node's OPRF host. Tests run these, and so do the mutation tests.
 
 import { isDeepStrictEqual } from 'node:util';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
 import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
@@ -8,14 +9,10 @@ import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Node } from '../../../src/node/host/node.js';
-import { RemoteSignerNode } from '../../../src/node/host/remote-signer-node.js';
 import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
 import { MAX_QUEUED_OPRF_MESSAGES, OprfHost } from '../../../src/node/oprf/host.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
-import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import { endOf } from '../signer/world.js';
 import { systemError } from '../storage/disk.js';
 import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
 
@@ -23,6 +20,13 @@ function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
     throw new Error(`${alarm}\n${JSON.stringify({ actual, expected })}`);
 }
+
+/** Returns `done`, or the code of the error with which a promise is rejected. */
+const endOf = (promise: Promise<unknown>): Promise<string> =>
+  promise.then(
+    () => 'done',
+    (error) => (isConcordatError(error) ? error.code : String(error)),
+  );
 
 const [COUNTS, ELEMENTS] = ['tags/counts', 'tags/witnesses'];
 const ALL = [0, 1, 2, 3];
@@ -42,7 +46,6 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.openAll();
     same(await harness.evaluate(datasetOf(3)), { end: 'done', obtained: 6 }, 'service: no outputs');
     await harness.open(1, { share: null });
-    same(harness.hosts[1]!.granted, 7, 'service: without its share a signer would take its counts for old');
     await harness.open(1);
     same(await harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
@@ -340,44 +343,6 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
     const [joined] = (await harness.within(Promise.all([late, others()]), 600_000)) ?? [];
     same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
-  },
-
-  async 'a signer holds its host to the budget, and refuses older counts'(harness) {
-    const open = async (bank: number, record: 'new' | 'existing' | 'lost' = 'new') => {
-      const machine = harness.machine(bank, { onEvent: () => {} });
-      const signer = await LocalSigner.open({ ...machine, record, anchor: 'anchor' });
-      harness.working.push(signer);
-      return RemoteSignerNode.open({
-        ...machine,
-        signer,
-        onOprf: (event) => harness.events[bank]!.push(event),
-      });
-    };
-    const hosts = await Promise.all(ALL.map((bank) => open(bank)));
-    await harness.within(Promise.all(hosts.map((host) => host.reconcile(datasetOf(0)))));
-    const [oprf, old, key] = [hosts[0]!.oprf!, harness.disks[1]!.content(COUNTS), new Uint8Array(32)];
-    const transcript = await harness.within(oprf.transcript(key));
-    same(verifyOprfTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
-    const evaluating = oprf.evaluate(wholeClaims(datasetOf(11)));
-    await harness.within(evaluating);
-    same(harness.eventsOf(0, 'waiting').at(-1)?.lacking, 3, 'budget: a host got more');
-    same(harness.eventsOf(0, 'progress').at(-1)?.done, 19, 'silence: the host hears of no progress');
-    await harness.within(Promise.all([oprf.evaluate(wholeClaims(datasetOf(0))), evaluating]));
-    same(
-      await endOf(harness.within(oprf.transcript(key.with(0, 1)))),
-      'OPRF_UNAVAILABLE',
-      'budget: a transcript is free',
-    );
-    // A clean stop takes the log into the next epoch, ahead of the record.
-    await (harness.working[1] as LocalSigner).close();
-    harness.cutPower(1);
-    harness.disks[1]!.put(COUNTS, old);
-    same(
-      await endOf(open(1, 'existing')),
-      'SIGNER_ROLLED_BACK log',
-      'budget: a signer ran with older counts',
-    );
-    await open(1, 'lost');
   },
 
   async 'the start barrier waits for a bank that evaluates, and not for ever'() {

@@ -60,7 +60,7 @@ export class OprfHarness {
   readonly #due = new Set<{ at: number; run: () => void }>();
   #now = 0;
 
-  /** What a node, a signer or an OPRF host alone runs on, until the next power cut. */
+  /** What a node or an OPRF host alone runs on, until the next power cut. */
   machine(bank: number, oprf: Partial<OprfOptions> = {}) {
     const { manifest, secrets, shares } = this.consortium;
     const pid = this.#lives[bank]!;

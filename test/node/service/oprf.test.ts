@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
+import { readdirSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
@@ -83,12 +83,6 @@ describe('nodes under the private profile', () => {
     const second = found(first, true);
     install(first, 'manifest.json');
     install(second, 'successors/1.manifest.json');
-    // As a signer has them, out of the node's reach.
-    for (const each of [first, second])
-      writeShare(world.at('a/apart'), each.manifest.oprf!, 'a', each.shares![0]!, each.secrets[0]!);
-    const erase = (...flags: string[]) =>
-      concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart', ...flags);
-    expect((await erase()).stderr).toContain('no share is old yet');
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'OPRF outputs complete');
 
@@ -125,9 +119,6 @@ describe('nodes under the private profile', () => {
       /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(metricsText(monitor, null)),
     );
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
-    expect((await erase()).stdout).toMatch(/^erased: .*\n$/);
-    expect(JSON.parse((await erase('--json')).stdout)).toEqual({ bank: 'a', erased: [] });
-    expect(readdirSync(world.at('a/apart'))).toEqual(readdirSync(world.at('a/shares')));
     expect(statSync(world.at('a/state/tags/witnesses')).mode & 0o077).toBe(0);
 
     const token = 'a1'.repeat(32);
@@ -243,16 +234,6 @@ describe('nodes under the private profile', () => {
       await world.sealed(BANKS, 1);
       expect(inputs(1)).toEqual(BANKS);
     });
-  });
-
-  it.skipIf(process.platform === 'win32')('keep no tags of a signer where others have access', async () => {
-    await world.configure();
-    install(first, 'manifest.json');
-    chmodSync(world.at('a/state'), 0o755);
-    const flags =
-      '--manifest manifest.json --bank a --keystore keystore.json --password-file ../password --directory signer --no-anchor --socket s --oprf state';
-    const { stderr } = await concordat(world.at('a'), 'signer', 'run', ...flags.split(' '));
-    expect(stderr).toContain('state: its mode is 755');
   });
 
   it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {

@@ -380,10 +380,8 @@ describe('a node with replication', () => {
     expect(await problems({})).toEqual(only(/replica\.sqlite is missing or empty: .*--log lost/));
   });
 
-  it('is refused with a signer, a missing package, or a state machine that is unfit', async () => {
+  it('is refused with a missing package or a state machine that is unfit', async () => {
     const load = vi.spyOn(sqlite, 'loadSqlite');
-    await world.configure({ ...LOG, keys: { signer: 'socket' } });
-    expect(await problems()).toEqual(only(/^replication: needs keys.keystore; with a remote signer/));
     await world.configure({ data: undefined });
     expect(await problems()).toEqual(only(/^data: is missing/));
     await world.configure({ ...LOG, data: undefined, epochs: { cron: '* * * * *' } });

@@ -14,8 +14,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as logger from '../../../src/cli/node-logger.js';
 import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
@@ -26,8 +24,6 @@ import {
 } from '../../../src/node/service/reconfiguration.js';
 import { ResultWriter } from '../../../src/node/service/result-writer.js';
 import { NodeService } from '../../../src/node/service/service.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { serveSigner } from '../../../src/node/signer/serve.js';
 import { nodeFileSystem } from '../../../src/node/storage/file-system.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { concordat } from '../../cli/built.js';
@@ -291,37 +287,6 @@ describe('nodes in service', () => {
     await world.start('c', { log: 'new' });
     await world.sealed('abc', 0);
     expect(world.table('a', 0)).toBe('k,v\n1,later\n');
-  });
-
-  it('run with keys in signers, one of which is away for a while', async () => {
-    await world.configure({ ...ALL, keys: { signer: 'state/socket' } });
-    const signers = await Promise.all(
-      BANKS.map((bank, i) =>
-        LocalSigner.open({
-          manifest: MANIFEST,
-          bank,
-          suite,
-          secrets: KEYS[i]!.secrets,
-          directory: world.at(`${bank}/signer`),
-          record: 'new',
-          anchor: null,
-        }),
-      ),
-    );
-    const serve = (i: number) => serveSigner(signers[i]!, world.at(`${BANKS[i]}/state/socket`), () => {});
-    const stops = await Promise.all([0, 1, 2, 3].map(serve));
-    await world.start('abcd');
-    await stops.pop()!();
-    await world.said('d', 'out of service');
-    stops.push(await serve(3));
-    world.request('ab');
-    expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
-    await expectReceipt('a', 0);
-    const unsealed = encode(epochRequestCodec, { type: 'sign-root', epoch: 1 });
-    await expect(signers[0]!.call('epochs', unsealed)).rejects.toMatchObject({ code: 'SIGNER_REFUSED' });
-    await world.halt();
-    for (const stop of stops) await stop();
-    for (const signer of signers) await signer.close();
   });
 });
 

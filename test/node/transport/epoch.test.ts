@@ -3,19 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Node } from '../../../src/node/host/node.js';
-import { RemoteSignerNode } from '../../../src/node/host/remote-signer-node.js';
 import { libp2pTransport } from '../../../src/node/libp2p/index.js';
-import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 it.each([
-  ['TLS, with signers', tlsTransport, true],
-  ['libp2p, with their own keys', libp2pTransport, false],
-])('four banks seal the same over %s', async (_, create, hasSigner) => {
+  ['TLS', tlsTransport],
+  ['libp2p', libp2pTransport],
+])('four banks seal the same over %s', async (_, create) => {
   const { manifest, secrets, suite, datasets } = await consortium(4, 1);
   const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
-  const nodes: (Node | RemoteSignerNode)[] = [];
+  const nodes: Node[] = [];
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.close()));
     rmSync(folder, { recursive: true });
@@ -23,19 +21,12 @@ it.each([
   const peers: Record<string, string> = {};
   for (const [i, { id: bank }] of manifest.banks.entries()) {
     const own = { manifest, bank, suite, secrets: secrets[i]!, directory: join(folder, bank) };
-    const signer = hasSigner
-      ? await LocalSigner.open({ ...own, record: 'new', anchor: join(folder, `anchor-${bank}`) })
-      : null;
     const transport = create({ listen: '127.0.0.1:0', peers, limits: { lingerMs: 1 } }).links({
       manifest,
       bank,
-      identity: signer ?? own.secrets,
+      identity: own.secrets,
     });
-    nodes.push(
-      await (signer
-        ? RemoteSignerNode.open({ manifest, signer, transport, directory: join(folder, `host-${bank}`) })
-        : Node.open({ ...own, transport, log: 'new' })),
-    );
+    nodes.push(await Node.open({ ...own, transport, log: 'new' }));
     peers[bank] = transport.status().listening!;
   }
   const sealed = await Promise.all(nodes.map((node, i) => node.reconcile(datasets[i]!)));

@@ -69,7 +69,6 @@ export class Driver {
       follow: [],
       schedule: new Schedule(nextNoon, NOON - DAY / 2),
       served: 0,
-      canForward: true,
       verify: verifySignature,
       saved: this.saved,
       stored: this.stored,

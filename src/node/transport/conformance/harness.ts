@@ -1,8 +1,8 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { identity } from '../../../crypto/keys/identity.js';
-import { endorseLink } from '../../signer/link-endorsement.js';
 import type { LinkLimits } from '../limits.js';
+import { endorseLink } from '../link-endorsement.js';
 import type { LinkEvent, LinkRefusal, Membership, PeerStatus, PeerTransport, TcpOptions } from '../types.js';
 import type { RawSocket, Relay, TestNetwork, TestTransport } from './network.js';
 import { type CreatePipe, PipeNetwork } from './pipe-network.js';
