@@ -32,8 +32,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/campaign/matching/campaign.test.ts',
   'test/sim/matching/simulate-matching.test.ts',
   'test/sim/matching/interchange.test.ts',
-  'test/cli/commands/positions.test.ts',
-  'test/node/matching/positions.test.ts',
   'test/cli/commands/keygen.test.ts',
   'test/package/bundles.test.ts',
   'test/package/runtimes.test.ts',

@@ -65,10 +65,6 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Write the whole table of an epoch from a node’s store.',
     load: () => import('./commands/export.js'),
   },
-  positions: {
-    summary: 'Verify the banks’ net positions in a period of matching.',
-    load: () => import('./commands/positions.js'),
-  },
   keygen: {
     summary: 'Generate a bank’s encrypted keystore and its public-key file.',
     load: () => import('./commands/keygen.js'),

@@ -6,8 +6,6 @@
  * Match two parties' rows in one process, without keys or a network.
  * @categoryDescription Verifying
  * Check the documents of a period offline, with the manifest alone.
- * @categoryDescription Net positions
- * Verify each bank's net position in a period, as a settlement agent.
  */
 
 export {
@@ -17,8 +15,6 @@ export {
   match,
   type OursAndTheirs,
 } from './matcher/match.js';
-export type { PositionAmount, PositionFault } from './netting/position.js';
-export { type BankPosition, type VerifiedPositions, verifyPositions } from './netting/verify-positions.js';
 export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './period/seal.js';
 export { readyRules } from './ready-rules.js';
 export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './receipt.js';

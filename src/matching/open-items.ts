@@ -330,7 +330,7 @@ export class OpenItems {
     for (const member of members) if (member !== this.bank) inputs.set(member, { rows: [], manual: [] });
     for (const { id, counterparty, values } of this.#open.values())
       inputs.get(counterparty)?.rows.push({ id, counterparty, values });
-    // Only a manual match that is in force can be reversed, and only once. Netting relies on this.
+    // Only a manual match that is in force can be reversed, and only once.
     const reversible = [...this.#manualMatches];
     this.#offered = approvals.manual.filter(
       ({ id, counterparty, action }) =>

@@ -63,7 +63,6 @@ const SECURITIES_RULES = {
     date: 'settlement_date',
     mirror: { movement: { map: { DELI: 'RECE', RECE: 'DELI' } } },
     payer: { field: 'movement', value: 'RECE' },
-    prevails: 'payee',
     passes: [
       {
         name: 'matching fields',

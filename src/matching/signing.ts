@@ -14,7 +14,7 @@ import type { Suite } from '../protocol/signing/suite.js';
 /** The content of a signature. */
 export interface MatchingStatement {
   /** The purpose. `offer` and `result` belong to a pair, the others to the whole period. */
-  readonly type: 'offer' | 'result' | 'statement' | 'seal' | 'demand';
+  readonly type: 'offer' | 'result' | 'statement' | 'seal';
   readonly period: number;
   /** The payload, in an encoding that depends on the type. */
   readonly body: Uint8Array;

@@ -131,7 +131,7 @@ function barrier(): Campaign<BarrierScenario> {
   };
 }
 
-/** Periods of bilateral matching with open items and net positions, with simulated signatures. */
+/** Periods of bilateral matching with open items, with simulated signatures. */
 async function matching(): Promise<Campaign<MatchingScenario>> {
   const campaign = new MatchingCampaign(await loadBls());
   return {
@@ -146,7 +146,6 @@ async function matching(): Promise<Campaign<MatchingScenario>> {
       'a relayed statement': 0.05,
       'a reversed manual match': 0.3,
       'compressed rows searched': 0.3,
-      'a demand': 0.1,
     },
   };
 }

@@ -179,9 +179,4 @@ export const BOUNDS: readonly Bound[] = [
       'src/matching/exchange/compression.ts': ['decompress'],
     },
   },
-  {
-    resource: 'Demands in the log',
-    bound: 'Only the latest, with one answer from each of at most f banks.',
-    code: { 'src/matching/netting/demand.ts': ['executeDemand'] },
-  },
 ];

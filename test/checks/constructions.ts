@@ -226,10 +226,4 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     testedAgainst: 'damaged and swapped pages',
     tests: ['test/node/datasets/read-dataset.test.ts'],
   },
-  {
-    name: 'Pedersen commitments to net amounts, with a generator for each currency and date',
-    files: ['src/matching/netting/net-amounts.ts'],
-    testedAgainst: 'noble’s multiplication, and forged positions',
-    tests: ['test/matching/netting/netting.test.ts'],
-  },
 ];

@@ -84,5 +84,4 @@ export const DERIVATIONS: readonly Derivation[] = [
     key: 'seeds of both banks',
     context: 'purpose',
   },
-  { value: 'Blinding of a pair’s net amounts', key: 'secret of the pair', context: 'none' },
 ];

@@ -247,21 +247,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {},
       mutations: ['matching-rows-unchecked'],
     },
-    {
-      rule: 'A position opens co-signed commitments, with amounts in range.',
-      attack: 'A bank claims money that nobody owes it.',
-      code: {
-        'src/matching/netting/position.ts': ['PositionVerifier.faultOf'],
-        'src/matching/netting/agent.ts': ['banksWithTwoResults'],
-      },
-      tests: {},
-      mutations: [
-        'matching-opening-unchecked',
-        'matching-amounts-unbounded',
-        'matching-result-unsigned',
-        'matching-two-results-accepted',
-      ],
-    },
   ],
   'Validity of the result': [
     {
@@ -561,13 +546,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/sim/confidentiality/confidentiality.test.ts': ['what any f banks can read'],
       },
       mutations: ['release-before-commit', 'slices-of-others'],
-    },
-    {
-      rule: 'A bank opens a pair to the agent only if the other bank has not answered a demand.',
-      attack: 'A curious agent names honest banks.',
-      code: { 'src/matching/netting/demand.ts': ['respondToDemand', 'executeDemand'] },
-      tests: {},
-      mutations: ['matching-answers-ignored', 'matching-demand-expired-by-one'],
     },
   ],
   Inclusion: [

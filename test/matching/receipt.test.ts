@@ -106,8 +106,7 @@ describe('a receipt', () => {
   it('holds no other row, no local field and no key', () => {
     const texts = ['ref-a', 'ref-c', 'ref-d', 'local-note', 'id-ref'].map(utf8);
     expect(document.canonical).toContain(toHex(utf8('ref-b')));
-    for (const bytes of [...texts, withEast.bodyKey, withEast.secret])
-      expect(document.canonical).not.toContain(toHex(bytes));
+    for (const bytes of [...texts, withEast.bodyKey]) expect(document.canonical).not.toContain(toHex(bytes));
   });
 
   it('does not exist for rows that are paired with differences', () => {

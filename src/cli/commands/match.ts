@@ -74,9 +74,6 @@ const COMMON_FILES: Readonly<Record<string, string>> = {
   'manifest.json': 'the parties’ keys, also for `verify`',
 };
 
-/** The file with a party's net position, which is written if the rules have netting. */
-const POSITION_FILE = 'position.json';
-
 /** The most notices that the terminal shows. */
 const MAX_NOTICES = 10;
 
@@ -99,9 +96,8 @@ it can also prevent the seal. The adversaries:
   change-rows         commits to its rows, and then sends others
   flood               sends noise, repetitions and oversized messages
   withhold-signature  takes the other party's signature, and keeps its own
-  two-results         signs two results for one pair, with an accomplice
-  block-close         tries to close the period without the honest parties
-  false-opening       gives the settlement agent a false net position`;
+  two-results         signs one result for a pair, and states another
+  block-close         tries to close the period without the honest parties`;
 
 /** Defines `concordat match`, which runs one period of bilateral matching among the parties whose files are given. */
 export function define(command: Command): void {
@@ -220,7 +216,7 @@ function expectUsableOutput(names: readonly string[], files: readonly string[], 
   expectDirectory(flags.out);
   expectNoRealManifest(flags.out);
   for (const name of names) expectDirectory(join(flags.out, name));
-  const own = [...Object.keys(PARTY_FILES), UNMASKED_BREAKS, POSITION_FILE];
+  const own = [...Object.keys(PARTY_FILES), UNMASKED_BREAKS];
   expectNoInput(
     flags.out,
     [...Object.keys(COMMON_FILES), ...names.flatMap((name) => own.map((file) => join(name, file)))],
@@ -303,9 +299,6 @@ function outputFiles(
     // A file left by an earlier run is emptied, because it would be mistaken for this run's.
     if (!own.has(UNMASKED_BREAKS) && existsSync(join(out, name, UNMASKED_BREAKS)))
       own.set(UNMASKED_BREAKS, '');
-    const { position } = period.parties[i]!;
-    if (position || existsSync(join(out, name, POSITION_FILE)))
-      own.set(POSITION_FILE, position ? jsonText(position) : '');
     for (const [file, content] of own) files.set(join(name, file), content);
   }
   files.set('seal.json', jsonText(period.seal));

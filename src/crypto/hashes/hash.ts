@@ -258,8 +258,6 @@ export const HASH_DOMAINS = [
   'pair-rows',
   /** The keys of a row exchange: the seeds of the first and the second bank, and a label. */
   'row-exchange',
-  /** The blinding of a pair's net amounts. Keyed with the pair's secret, over which half of the 64 bytes is derived. */
-  'net-blinding',
   /** Values and identifiers that a simulation derives. */
   'simulation',
   /** The public `hash`: the caller's domain, then the caller's parts. Public BLS signatures sign this digest. */

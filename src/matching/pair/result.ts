@@ -16,8 +16,6 @@ export interface PairResult extends BothSides<number> {
   readonly previous: number | null;
   /** The root of the salted tree of matches, which also binds both banks' rows and manual actions. */
   readonly body: Uint8Array;
-  /** The Pedersen commitment to the first bank's net amounts, or null if the rules have no netting. */
-  readonly net: Uint8Array | null;
 }
 
 /** A pair result with the Ed25519 signatures of both banks. */
@@ -32,7 +30,6 @@ const pairResultCodec: Codec<PairResult> = struct<PairResult>({
   second: varint,
   previous: nullable(varint),
   body: fixed(32, 'body'),
-  net: nullable(fixed(32, 'net commitment')),
 });
 
 export const coSignedResultCodec: Codec<CoSignedResult> = struct<CoSignedResult>({

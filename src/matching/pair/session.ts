@@ -18,7 +18,6 @@ import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { commitRows, type RowCommitment } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';
 import { matchRows } from '../matcher/match-rows.js';
-import { netCommitment, netOpening } from '../netting/net-amounts.js';
 import { canonicalRows, type Side, sideOf } from '../rows.js';
 import { isStatementSigned, type Signer, signStatement } from '../signing.js';
 import type { BookRow, BothSides, PairInput, PairOutcome, SharedRow } from '../types.js';
@@ -58,8 +57,6 @@ export const DEFAULT_PAIR_LIMITS: PairLimits = { rows: 2 ** 20, bytes: 2 ** 27 }
 export interface SignedPair {
   readonly result: PairResult;
   readonly outcome: PairOutcome;
-  /** The hash of both seeds, which only the two banks know. The blinding of `result.net` derives from it. */
-  readonly secret: Uint8Array;
   /** The key of the salts in `result.body`. Receipts need it. */
   readonly bodyKey: Uint8Array;
 }
@@ -387,9 +384,8 @@ export class PairSession {
       ...this.#bothSides(index, counterparty),
       previous,
       body: new BodyTree(bodyKey, leafContents(rules, outcome)).root,
-      net: rules.netting ? netCommitment(netOpening(rules, outcome, secret)) : null,
     };
-    return { result, outcome, secret, bodyKey };
+    return { result, outcome, bodyKey };
   }
 
   #onSignature(theirs: Uint8Array): Fault {

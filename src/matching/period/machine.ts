@@ -23,7 +23,6 @@ import {
   type StateAccess,
   type StateMachine,
 } from '../../replication/operations/state-machine.js';
-import { DEMAND_KIND, executeDemand } from '../netting/demand.js';
 import { isStatementSigned, signatureCodec } from '../signing.js';
 import { type ConsortiumSeal, isCertified } from './seal.js';
 import { type Head, isClosed, PeriodState } from './state.js';
@@ -77,7 +76,7 @@ const withBank = (banks: readonly number[], bank: number): number[] => [...banks
 
 /**
  * Returns the state machine that every bank's replica runs. With the operations of one period, a bank can make it verify
- * at most n Ed25519 signatures and one certificate. It also executes the settlement agent's demands.
+ * at most n Ed25519 signatures and one certificate.
  */
 export function periodMachine(manifest: Manifest, suite: SignatureSuite): StateMachine {
   const codec = periodOperationCodec(manifest.size);
@@ -117,19 +116,14 @@ export function periodMachine(manifest: Manifest, suite: SignatureSuite): StateM
   }
 
   return {
-    kinds: { [PERIOD_KIND]: [1], [DEMAND_KIND]: [1] },
-    validate({ kind, payload }) {
-      if (kind === DEMAND_KIND) return null;
+    kinds: { [PERIOD_KIND]: [1] },
+    validate({ payload }) {
       const decoded = decodeOrCode(codec, payload);
       return typeof decoded === 'string' ? decoded : null;
     },
-    execute({ kind, payload }, state, name) {
+    execute({ payload }, state, name) {
       const bank = indexes.get(name) ?? failOperation('unknown-bank');
       const head = layout.head(state);
-      if (kind === DEMAND_KIND) {
-        executeDemand({ manifest, suite }, state, bank, payload, head.period - 1);
-        return undefined;
-      }
       const operation = decode(codec, payload);
       if (operation.period !== head.period) failOperation('other-period');
       if (operation.type === 'seal') seal(state, head, bank, operation.certificate);

@@ -1,7 +1,5 @@
 /** One period at one bank: its start, its pairs, its cut-off and its end. */
 
-import { matchingRules } from '../../data/schema/matching/compile.js';
-import { ownPosition } from '../netting/position.js';
 import { type CoSignedResult, isCoSigned } from '../pair/result.js';
 import type { CoSignedPair } from '../pair/session.js';
 import type { PairInput } from '../types.js';
@@ -309,8 +307,6 @@ export class Period {
     }
     const completed = this.#peers.flatMap((peer) => this.#coSigned(peer) ?? []);
     this.#end = { period: this.number, seal, confirmed, unconfirmed, completed };
-    if (seal && matchingRules(manifest.schema).netting)
-      this.#end = { ...this.#end, position: ownPosition(manifest, seal, index, completed) };
     this.effects.output({ type: 'ended', ...this.#end });
   }
 

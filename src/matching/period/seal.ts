@@ -172,7 +172,7 @@ export function checkPeriodSeal(manifest: Manifest, document: unknown, suite: Si
 export interface VerifiedPeriodSeal extends Omit<PeriodSealDocument, 'format' | 'version' | 'canonical'> {
   /**
    * Only for two parties: the period of the result that this one follows, or null for their first. Both parties have
-   * given up any result in between, so its seal, receipts and positions no longer count.
+   * given up any result in between, so its seal and receipts no longer count.
    */
   readonly previous?: number | null;
   /** For each bank, by name, the names of the banks with which its result is confirmed. */

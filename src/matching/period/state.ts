@@ -6,7 +6,6 @@
  * | `head` | the {@link Head} |
  * | `statement/BANK` | a bank's statement for the open period |
  * | `seal/PERIOD` | a seal |
- * | `demand`, `answer/BANK` | the settlement agent's latest demand, see `netting/demand.ts` |
  * | `latest` | for each bank, the last sealed period in which it has a statement |
  */
 

@@ -6,7 +6,6 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import type { OperationInput } from '../../replication/operations/operation.js';
 import type { StateReader } from '../../replication/operations/state-machine.js';
-import type { Position } from '../netting/position.js';
 import type { CoSignedPair, PairLimits } from '../pair/session.js';
 import type { PairInput } from '../types.js';
 import type { PeriodSeal } from './seal.js';
@@ -94,8 +93,6 @@ export interface PeriodEnd {
   readonly unconfirmed: readonly UnconfirmedPair[];
   /** All co-signed results, confirmed or not. Only proofs under the bank's statement may use the unconfirmed ones. */
   readonly completed: readonly CoSignedPair[];
-  /** If the rules have netting and there is a seal: this bank's position, with every pair opened. See `disclose`. */
-  readonly position?: Position;
 }
 
 /** An event that a `MatchingBank` reports. The host must answer `ended`, and should answer `started`. */

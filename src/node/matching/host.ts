@@ -108,17 +108,17 @@ export class MatchingHost {
       for (const { to, bytes } of step.send) send(to, bytes);
       for (const { id, after } of step.timers)
         this.#timers.set(id, after, () => this.add({ type: 'timer', id }));
-      for (const operation of step.submit) this.submit(operation);
+      for (const operation of step.submit) this.#submit(operation);
       for (const output of step.output) onOutput(output);
     }
   }
 
   /** Submits an operation. If the replica stops, the bank submits it again after the restart. */
-  submit(operation: OperationInput): void {
+  #submit(operation: OperationInput): void {
     const { replica, manifest } = this.#options;
     replica!.submit([operation]).catch((error) => {
       if (this.#isClosed || !isConcordatError(error, 'SUBMISSION_REFUSED')) return;
-      this.#timers.set(`submit ${this.#retries++}`, manifest.parameters.delta, () => this.submit(operation));
+      this.#timers.set(`submit ${this.#retries++}`, manifest.parameters.delta, () => this.#submit(operation));
     });
   }
 }

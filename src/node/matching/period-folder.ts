@@ -7,7 +7,6 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { disclose, positionDocument } from '../../matching/netting/position.js';
 import type { OpenItems } from '../../matching/open-items.js';
 import { periodSealDocument } from '../../matching/period/seal.js';
 import type { PeriodEnd } from '../../matching/period/types.js';
@@ -18,7 +17,6 @@ import type { OutputFiles } from '../../system/output.js';
 import { readJsonAs } from '../ledger/files.js';
 import { naturalNumber } from '../ledger/observations.js';
 import { periodLedgerFiles } from '../ledger/period-breaks.js';
-import { BILATERAL_FILE } from './demands.js';
 import { ROWS_FILE, rowLines } from './rows-file.js';
 import type { ItemsHeader } from './store.js';
 
@@ -109,10 +107,6 @@ export function applyPeriod(
     style,
   );
   for (const [name, text] of periodLedgerFiles(items, period, members)) files.set(name, text);
-  if (end.position) {
-    files.set('position.json', jsonText(positionDocument(manifest, disclose(end.position))));
-    files.set(BILATERAL_FILE, jsonText(positionDocument(manifest, end.position)));
-  }
   files.set(ROWS_FILE, rowLines(manifest.schema, outcomes, breaks));
   if (seal) files.set('seal.json', jsonText(periodSealDocument(manifest, seal)));
   return { summary, files: files.set(PERIOD_FILE, jsonText(summary)) };

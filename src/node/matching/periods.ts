@@ -14,7 +14,6 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
 import { DEFAULT_PAIR_LIMITS } from '../../matching/pair/session.js';
 import type { MatchingOutput, MatchingStatus, PeriodEnd } from '../../matching/period/types.js';
 import type { PairInput } from '../../matching/types.js';
@@ -30,7 +29,6 @@ import { ledgerOf } from '../service/result-writer.js';
 import { nextAttemptAt } from '../service/schedule.js';
 import type { NodeSetup, SessionDependencies } from '../service/types.js';
 import { type PeriodRows, readExport, readProgramRows } from './book-reader.js';
-import { DemandResponder } from './demands.js';
 import { MatchingHost } from './host.js';
 import { applyPeriod, type PeriodSummary, readPeriodSummary } from './period-folder.js';
 import { encodeRequest, PeriodRequests } from './requests.js';
@@ -70,7 +68,6 @@ export class NodePeriods {
   readonly #host: MatchingHost;
   readonly #ledger: Ledger;
   readonly #requests: PeriodRequests;
-  readonly #demands: DemandResponder | null = null;
   /** The last period for which an honest bank is known to wait. */
   #invited = 0;
   /** The last period for which this bank has begun to read, with the means to abort that. */
@@ -120,15 +117,6 @@ export class NodePeriods {
         config.directory,
         'its files and the results are not of the same period; matching cannot continue from an old copy',
       );
-    if (replica && matchingRules(manifest.schema).agent !== null)
-      this.#demands = new DemandResponder({
-        manifest,
-        suite,
-        results: config.results,
-        state: replica.state,
-        log: dependencies.log,
-        submit: (operation) => this.#host.submit(operation),
-      });
   }
 
   /**
@@ -200,7 +188,6 @@ export class NodePeriods {
    * @param mayBegin whether the bank may enter a new period
    */
   tick(mayBegin: boolean): void {
-    this.#demands?.tick(performance.now());
     const { period, phase } = this.status;
     if (this.#reading && (this.#reading.period !== period || phase !== 'idle'))
       this.#abortRead('its period has gone on');

@@ -9,7 +9,7 @@ import type { PartyRun } from './summary.js';
 /** The number of rows of each side of a pair that are examined. */
 const MAX_EXAMINED = 100_000;
 
-/** Returns a sentence for each mistake that the results suggest, and for an attack that they cannot show. */
+/** Returns a sentence for each mistake that the results suggest. */
 export function setupHints(rules: MatchingRules, parties: readonly PartyRun[]): string[] {
   const names = new Set(parties.map(({ name }) => name));
   const inverted = parties.flatMap(({ name, outcomes }) =>
@@ -30,11 +30,6 @@ export function setupHints(rules: MatchingRules, parties: readonly PartyRun[]): 
     hints.push(
       `No row of ${fewNames(strangers.map(({ name }) => name))} names a party as its counterparty. Parties are named after their files, without the extension, and capitals matter.`,
     );
-  if (
-    rules.netting &&
-    parties.some(({ adversary }) => adversary === 'false-opening' || adversary === 'two-results')
-  )
-    hints.push('This summary cannot show a false position.json. Run `concordat positions` to detect it.');
   return hints;
 }
 

@@ -5,11 +5,8 @@
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { ORDER } from '../../crypto/groups/babyjubjub.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import { RowExchange } from '../../matching/exchange/row-exchange.js';
-import { negateOpening, netCommitment, sumAmounts, sumOpenings } from '../../matching/netting/net-amounts.js';
-import type { Position } from '../../matching/netting/position.js';
 import {
   offerStatement,
   type PairMessage,
@@ -17,10 +14,9 @@ import {
   revealCodec,
   signedOfferCodec,
 } from '../../matching/pair/messages.js';
-import { type CoSignedResult, pairResultDigest, resultStatement } from '../../matching/pair/result.js';
+import { pairResultDigest } from '../../matching/pair/result.js';
 import { DEADLINE } from '../../matching/period/clock.js';
 import {
-  PERIOD_KIND,
   type PeriodOperation,
   periodOperation,
   periodOperationCodec,
@@ -40,8 +36,6 @@ import { isSignature, type ReadMessage, type Wire } from './wire.js';
 /** All that a Byzantine party knows. */
 interface StrategyContext {
   readonly signer: Signer;
-  /** The parties with the same strategy, this one included, ascending. They share their keys. */
-  readonly accomplices: readonly Signer[];
   readonly wire: Wire;
   readonly random: Random;
   /** Returns whether the party attacks in a period. Otherwise it is honest. */
@@ -70,17 +64,11 @@ export class Strategy implements StepFilter {
       if (!attacks(message.period) || this.sends(to, message)) this.#send.push({ to, bytes });
     }
     for (const each of effects.submit) {
-      const operation =
-        each.kind === PERIOD_KIND && decode(periodOperationCodec(signer.manifest.size), each.payload);
-      if (!operation || !attacks(operation.period) || this.submits(operation)) this.#submit.push(each);
+      const operation = decode(periodOperationCodec(signer.manifest.size), each.payload);
+      if (!attacks(operation.period) || this.submits(operation)) this.#submit.push(each);
     }
     for (const output of effects.output) if (output.type === 'idle') this.period = output.period;
     return { ...effects, send: this.#send.splice(0), submit: this.#submit.splice(0) };
-  }
-
-  /** Returns the position that the party gives the agent instead of its true one. */
-  position(own: Position): Position {
-    return own;
   }
 
   /** Sees a step of the honest state machine. */
@@ -233,17 +221,10 @@ class WithholdSignature extends Strategy {
   }
 }
 
-/**
- * States a second result, in which nothing is owed, for its pair with an accomplice that states the true one. Without
- * an accomplice it does so for an honest counterparty, whose signature it has to forge.
- */
+/** Signs the true result of one pair, but states another one in the log, so that the pair's two statements disagree. */
 class TwoResults extends Strategy {
   /** The digests of the results that the honest state machine has signed last, by counterparty. */
   readonly #digests = new Map<number, Uint8Array>();
-  readonly #forged = new Map<
-    number,
-    { peer: number; signed: CoSignedResult; digests: (Uint8Array | null)[] }
-  >();
 
   protected override onStep(_input: MatchingInput, { persist }: MatchingEffects): void {
     const { manifest } = this.context.signer;
@@ -257,38 +238,19 @@ class TwoResults extends Strategy {
 
   protected override submits(operation: PeriodOperation): boolean {
     if (operation.type !== 'statement') return true;
-    const { signer, accomplices, random } = this.context;
+    const { signer, random } = this.context;
     const { period, statement } = operation;
-    const accomplice = accomplices[0]!;
-    const peer = accomplices.length > 1 ? accomplice.index : statement.pairs[0];
-    if (peer === undefined || !statement.pairs.includes(peer)) return true;
-    const net = matchingRules(signer.manifest.schema).netting ? netCommitment(NOTHING_OWED) : null;
+    const peer = statement.pairs[0];
+    if (peer === undefined) return true;
     const banks = this.bothSides(peer, signer.index, peer);
-    const result = { period, ...banks, previous: null, body: random.bytes(32), net };
-    const sign = (each: Signer): Uint8Array => signStatement(each, resultStatement(result));
+    const result = { period, ...banks, previous: null, body: random.bytes(32) };
     const digests = signer.manifest.banks
       .map((_, bank) => (statement.pairs.includes(bank) ? this.#digests.get(bank)! : null))
       .with(peer, pairResultDigest(result));
-    const signatures = this.bothSides(peer, sign(signer), sign(accomplice));
-    this.#forged.set(period, { peer, signed: { result, signatures }, digests });
     this.submit({ ...operation, statement: { ...statement, root: statementTree(digests).root } });
     return false;
   }
-
-  override position(own: Position): Position {
-    const forged = this.#forged.get(own.period);
-    const place = own.pairs.findIndex(({ peer }) => peer === forged?.peer);
-    if (!forged || own.pairs.length === 0) return own;
-    const proof = statementTree(forged.digests).multiproof(own.pairs.map(({ peer }) => peer));
-    if (place < 0) return { ...own, proof };
-    const opening = this.sideWith(forged.peer) === 'first' ? NOTHING_OWED : negateOpening(NOTHING_OWED);
-    const pairs = own.pairs.with(place, { peer: forged.peer, ...opening });
-    const results = own.results.with(place, forged.signed);
-    return { ...own, results, proof, pairs, total: sumOpenings(pairs) };
-  }
 }
-
-const NOTHING_OWED = { amounts: [], blinding: 1n };
 
 /**
  * Claims that the deadline has passed, and posts `close` at once with forged statements. It posts no statement of its
@@ -329,25 +291,12 @@ class BlockClose extends Strategy {
   }
 }
 
-/** Claims to be owed one unit more, or as much more as the order of the group, which the commitment cannot show. */
-class FalseOpening extends Strategy {
-  override position(own: Position): Position {
-    const { attacks, random } = this.context;
-    if (!attacks(own.period)) return own;
-    this.hasActed = true;
-    const { amounts } = own.total;
-    const gain = { currency: '', date: '', ...amounts[0], amount: random.pick([1n, ORDER]) };
-    return { ...own, total: { ...own.total, amounts: sumAmounts([...amounts, gain]) } };
-  }
-}
-
 const STRATEGIES = {
   'change-rows': ChangeRows,
   flood: Flood,
   'withhold-signature': WithholdSignature,
   'two-results': TwoResults,
   'block-close': BlockClose,
-  'false-opening': FalseOpening,
 };
 
 /** Creates a party's strategy. A silent party needs none, because it does not run. */

@@ -1,7 +1,7 @@
 /**
  * The invariants of matching that can be read from the parties' inputs and results. The checker uses none of the
  * protocol's own code to decide what is confirmed or matched, and its time is linear in the number of rows. The
- * campaign adds the invariants that need every message: privacy, durability, limits and positions.
+ * campaign adds the invariants that need every message: privacy, durability and limits.
  */
 
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';

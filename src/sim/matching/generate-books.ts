@@ -56,7 +56,7 @@ export interface GenerateBooksOptions {
 
 /** Generated books, and the truth about them. */
 export interface GeneratedBooks {
-  /** The ready nostro rules with netting, and with the fields `counterparty` and `id`. */
+  /** The ready nostro rules with the fields `counterparty` and `id`. */
   readonly schema: Schema;
   /** The rows of each bank, by its name. */
   readonly books: Map<string, BookRow[]>;
@@ -89,7 +89,7 @@ export const booksSchema = (): Schema =>
     name: 'books',
     version: 1,
     fields: { id: { type: 'string' }, counterparty: { type: 'string' }, ...NOSTRO_RULES.fields },
-    matching: { ...NOSTRO_RULES.matching, id: 'id', counterparty: 'counterparty', netting: true },
+    matching: { ...NOSTRO_RULES.matching, id: 'id', counterparty: 'counterparty' },
   });
 
 /** Generates one period's books. The same options give the same books. */

@@ -1,8 +1,6 @@
 /** One period of bilateral matching in this process, for `concordat match`. */
 
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
-import { disclose, positionDocument } from '../../matching/netting/position.js';
 import { confirmedPeers, periodSealDocument } from '../../matching/period/seal.js';
 import type { BookRow } from '../../matching/types.js';
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
@@ -76,10 +74,7 @@ export async function simulateMatching(options: SimulateMatchingOptions): Promis
     parties: manifest.banks.map(({ id: name }, bank) => {
       const end = ends[bank]!.get(PERIOD) ?? null;
       const outcomes = end?.confirmed.map(({ outcome }) => outcome) ?? [];
-      const given =
-        end?.position && (simulation.strategies.get(bank)?.position(end.position) ?? end.position);
-      const position = given ? positionDocument(manifest, disclose(given)) : null;
-      return { name, adversary: options.adversaries?.get(name) ?? null, outcomes, position, end };
+      return { name, adversary: options.adversaries?.get(name) ?? null, outcomes, end };
     }),
     pairs: { confirmed, unconfirmed: pairs - confirmed },
     violations,
@@ -125,15 +120,12 @@ async function createSimulation(options: SimulateMatchingOptions): Promise<Match
 
 /** Returns the strategy of each Byzantine party, by its index. */
 function byzantineParties(
-  { schema, adversaries = new Map() }: SimulateMatchingOptions,
+  { adversaries = new Map() }: SimulateMatchingOptions,
   ids: readonly string[],
 ): Map<number, MatchingAdversary> {
-  const { netting } = matchingRules(schema);
   for (const [party, adversary] of adversaries) {
     if (!ids.includes(party)) optionError('adversaries', `names "${party}", which is not a party`);
     choiceOption('adversaries', adversary, MATCHING_ADVERSARIES);
-    if (adversary === 'false-opening' && !netting)
-      optionError('adversaries', 'has "false-opening", which needs rules with "netting"');
   }
   if (adversaries.size === ids.length) optionError('adversaries', 'leaves no honest party');
   return new Map([...adversaries].map(([party, adversary]) => [ids.indexOf(party), adversary]));

@@ -83,13 +83,10 @@ export class MatchingSimulation {
     } = this.options;
     const random = this.options.random.fork(`bank/${index}`);
     const { manifest, secrets } = consortium;
-    const signerOf = (bank: number) => ({ manifest, suite, index: bank, secrets: secrets[bank]! });
     const adversary = byzantine.get(index);
     if (adversary && adversary !== 'silent') {
-      const accomplices = [...byzantine.keys()].filter((bank) => byzantine.get(bank) === adversary);
       const strategy = createStrategy(adversary, {
-        signer: signerOf(index),
-        accomplices: accomplices.map(signerOf),
+        signer: { manifest, suite, index, secrets: secrets[index]! },
         wire: this.wire,
         random: random.fork('strategy'),
         attacks: (period) => attacks?.(index, period) ?? true,
@@ -110,7 +107,7 @@ export class MatchingSimulation {
       },
     };
     return new MatchingNode({
-      bank: signerOf(index),
+      bank: { manifest, suite, index, secrets: secrets[index]! },
       logPace: logSlowdown * paceOf(manifest),
       bookkeeper,
       filter: this.strategies.get(index) ??

@@ -16,7 +16,6 @@ export const MATCHING_ADVERSARIES = [
   'withhold-signature',
   'two-results',
   'block-close',
-  'false-opening',
 ] as const;
 
 /**
@@ -26,9 +25,8 @@ export const MATCHING_ADVERSARIES = [
  * - `change-rows` commits to its rows, and then exchanges others.
  * - `flood` sends its counterparties noise, repetitions and oversized messages.
  * - `withhold-signature` takes its counterparty's signature of the result, and keeps its own.
- * - `two-results` co-signs two results with another Byzantine party, and each of the two states a different one.
+ * - `two-results` signs one result for a pair, and states another in the log.
  * - `block-close` posts no statement in time, and tries to close the period without those of honest banks.
- * - `false-opening` gives the settlement agent a wrong position.
  * @category Adversaries
  * @experimental
  */
@@ -68,8 +66,6 @@ export interface SimulatedParty {
   readonly adversary: MatchingAdversary | null;
   /** The party's confirmed results. Its rows for all other members stay open. */
   readonly outcomes: readonly PairOutcome[];
-  /** If the rules have netting: the JSON document of the position that the party gives a settlement agent. Otherwise null. */
-  readonly position: unknown;
   /** @internal The end of the period at this party, with all that receipts need. It is null if the party saw none. */
   readonly end: PeriodEnd | null;
 }

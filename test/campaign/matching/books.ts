@@ -21,32 +21,30 @@ export const FIELD = {
   amount: 6,
 } as const;
 
-/** Returns the schema, which has netting if there is an agent with this public key. */
-export const campaignSchema = (agent: Uint8Array | null): Schema =>
-  parseSchema({
-    name: 'campaign',
-    version: 1,
-    fields: {
-      id: { type: 'string' },
-      counterparty: { type: 'string' },
-      memo: { type: 'string' },
-      reference: { type: 'string' },
-      currency: { type: 'string' },
-      date: { type: 'date' },
-      amount: { type: 'integer' },
-    },
-    matching: {
-      id: 'id',
-      counterparty: 'counterparty',
-      local: ['memo'],
-      amount: 'amount',
-      currency: 'currency',
-      date: 'date',
-      mirror: { amount: 'negate' },
-      passes: [{ key: ['reference'], tolerance: { amount: { absolute: '5' }, date: { days: 1 } } }],
-      ...(agent && { netting: true, agent: toHex(agent) }),
-    },
-  });
+/** The schema of all books. */
+export const CAMPAIGN_SCHEMA: Schema = parseSchema({
+  name: 'campaign',
+  version: 1,
+  fields: {
+    id: { type: 'string' },
+    counterparty: { type: 'string' },
+    memo: { type: 'string' },
+    reference: { type: 'string' },
+    currency: { type: 'string' },
+    date: { type: 'date' },
+    amount: { type: 'integer' },
+  },
+  matching: {
+    id: 'id',
+    counterparty: 'counterparty',
+    local: ['memo'],
+    amount: 'amount',
+    currency: 'currency',
+    date: 'date',
+    mirror: { amount: 'negate' },
+    passes: [{ key: ['reference'], tolerance: { amount: { absolute: '5' }, date: { days: 1 } } }],
+  },
+});
 
 /**
  * The ways in which the payee books a payment. `late` is one period later, `disputed` has an amount beyond the

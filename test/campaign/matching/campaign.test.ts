@@ -15,7 +15,6 @@ describe('the matching campaign', () => {
       banks: 4,
       periods: 2,
       adversaries: [adversary],
-      agent: 'honest',
       outages: false,
       logSlowdown: 15,
     } as const;
@@ -24,20 +23,6 @@ describe('the matching campaign', () => {
     );
     expect(violations).toEqual([]);
     expect(acted).toContain(adversary);
-  });
-
-  it('gives a curious agent no pair, although its demand is carried out', () => {
-    const { violations, coverage } = campaign.run(
-      drawMatchingScenario(1, {
-        banks: 4,
-        periods: 1,
-        adversaries: ['flood'],
-        agent: 'curious',
-        outages: false,
-      }),
-    );
-    expect(violations).toEqual([]);
-    expect(coverage['a demand']).toBe(true);
   });
 
   it.each([1, 2, 3])('keeps two parties in step through outages, with seed %i', (seed) => {

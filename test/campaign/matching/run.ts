@@ -1,9 +1,8 @@
-/** Runs the scenarios of the matching campaign: several periods with open items, and then their settlement. */
+/** Runs the scenarios of the matching campaign: several periods with open items. */
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
-import type { identity } from '../../../src/crypto/keys/identity.js';
 import { cellCodec } from '../../../src/data/records/record.js';
 import { checkPeriodSeal, periodSealDocument } from '../../../src/matching/period/seal.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
@@ -18,8 +17,7 @@ import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import { consensusConsortium } from '../consensus/consortium.js';
 import { simulatedSuite } from '../consensus/signatures.js';
-import { AGENT_KEY, Settlement } from './agent.js';
-import { campaignSchema, drawPayments, FIELD, OpenItemsBookkeeper, type Payment } from './books.js';
+import { CAMPAIGN_SCHEMA, drawPayments, FIELD, OpenItemsBookkeeper, type Payment } from './books.js';
 import { Observer } from './observer.js';
 import type { MatchingScenario } from './scenario.js';
 
@@ -33,7 +31,7 @@ const LONG = 900;
 /** Runs scenarios with simulated signatures, and keeps the manifests between them. */
 export class MatchingCampaign {
   readonly #suite: Suite;
-  readonly #consortia = new Map<string, Consortium>();
+  readonly #consortia = new Map<number, Consortium>();
 
   constructor(bls: Bls) {
     this.#suite = { ...defaultSuite(bls), ...simulatedSuite(bls) };
@@ -41,18 +39,15 @@ export class MatchingCampaign {
 
   /** Runs a scenario. An exception during the run counts as a violation. */
   run(scenario: MatchingScenario): Verdict {
-    const { banks, agent } = scenario;
-    const key = `${banks} ${agent !== null}`;
-    if (!this.#consortia.has(key)) {
-      // The simulated scheme verifies only under keys that it has derived itself.
-      const { publicKey } = this.#suite.identity as typeof identity;
-      const terms = { schema: campaignSchema(agent && publicKey(AGENT_KEY)), names: NAMES };
+    const { banks } = scenario;
+    if (!this.#consortia.has(banks)) {
+      const terms = { schema: CAMPAIGN_SCHEMA, names: NAMES };
       this.#consortia.set(
-        key,
+        banks,
         consensusConsortium(this.#suite, banks, maxFaults(banks), DELTA, undefined, terms),
       );
     }
-    return new Run(scenario, this.#consortia.get(key)!, this.#suite).verdict();
+    return new Run(scenario, this.#consortia.get(banks)!, this.#suite).verdict();
   }
 }
 
@@ -92,7 +87,6 @@ class Run {
   readonly #bookkeepers: OpenItemsBookkeeper[];
   readonly #observer: Observer;
   readonly #simulation: MatchingSimulation;
-  readonly #settlements: Settlement[] = [];
   readonly #violations = new Set<string>();
   #hasHealed = false;
 
@@ -135,17 +129,14 @@ class Run {
   verdict(): Verdict {
     const { checker, nodes, strategies, honest, ends, options } = this.#simulation;
     try {
-      if (this.#runPeriods()) {
-        this.#checkCompleteness();
-        if (this.scenario.agent) this.#settle();
-      }
+      if (this.#runPeriods()) this.#checkCompleteness();
       this.#checkBinding();
       this.#checkSeals();
     } catch (error) {
       this.#violations.add(violationOf(error));
     }
     const leaks = this.#checkPrivacy();
-    const sources = [checker, this.#observer, ...this.#settlements].map((each) => each.violations);
+    const sources = [checker, this.#observer].map((each) => each.violations);
     const honestEnds = honest.flatMap((bank) => [...ends[bank]!.values()]);
     const outcomes = honestEnds.flatMap(({ confirmed }) => confirmed.map(({ outcome }) => outcome));
     const acted = [...options.byzantine].filter(([bank]) => strategies.get(bank)?.hasActed ?? true);
@@ -165,8 +156,6 @@ class Run {
           manual.some(({ type }) => type === 'reversal'),
         ),
         'compressed rows searched': this.#observer.privacy.hasReadCompressed,
-        'a demand': this.#settlements.some(({ hasDemanded }) => hasDemanded),
-        'a conviction for two results': this.#settlements.some(({ hasConvicted }) => hasConvicted),
       },
     };
   }
@@ -263,19 +252,6 @@ class Run {
     }
   }
 
-  /** Settles every period. A demand takes long, so only the last period has one. */
-  #settle(): void {
-    const { honest, ends } = this.#simulation;
-    const { periods, agent } = this.scenario;
-    for (let period = 1; period <= periods; period++) {
-      const seal = honest.map((bank) => ends[bank]!.get(period)?.seal).find(Boolean);
-      if (!seal) continue;
-      const settlement = new Settlement(this.#simulation, seal);
-      this.#settlements.push(settlement);
-      settlement.run(period === periods ? agent : null);
-    }
-  }
-
   #checkPrivacy(): Set<string> {
     const { privacy } = this.#observer;
     const { ends, nodes } = this.#simulation;
@@ -290,8 +266,8 @@ class Run {
           privacy.addSecret('an amount', encode(amountCodec, each), banks);
       }
     for (const [bank, node] of nodes) {
-      for (const { peer, secret, bodyKey } of [...ends[bank]!.values()].flatMap(({ confirmed }) => confirmed))
-        for (const key of [secret, bodyKey]) privacy.addSecret('a key', key, [bank, peer]);
+      for (const { peer, bodyKey } of [...ends[bank]!.values()].flatMap(({ confirmed }) => confirmed))
+        privacy.addSecret('a key', bodyKey, [bank, peer]);
       const { values, log } = node.replica?.backUp() ?? { values: [], log: [] };
       const stored = [...values.values(), ...log, ...this.#bookkeepers[bank]!.stored.map(utf8)];
       for (const bytes of stored) if (bytes) privacy.addSeen(bank, bytes);

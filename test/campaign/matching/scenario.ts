@@ -11,8 +11,6 @@ export interface MatchingScenario {
   readonly periods: number;
   /** The strategy of each Byzantine bank. */
   readonly adversaries: readonly MatchingAdversary[];
-  /** The settlement agent, or null for rules without netting. A curious one demands the positions of honest banks. */
-  readonly agent: 'honest' | 'curious' | null;
   /** The number of crashes of honest banks. */
   readonly crashes: number;
   /** The probability that a message is lost for good while the network is unstable. */
@@ -33,7 +31,7 @@ const PAIR_ADVERSARIES = ['change-rows', 'flood', 'withhold-signature'] as const
 
 function drawAdversaries(random: Random, banks: number): MatchingAdversary[] {
   if (banks < 4) return random.chance(0.3) ? [random.pick(PAIR_ADVERSARIES)] : [];
-  const shared = random.chance(0.3) ? random.pick(['two-results', ...MATCHING_ADVERSARIES] as const) : null;
+  const shared = random.chance(0.3) ? random.pick(MATCHING_ADVERSARIES) : null;
   const length = random.chance(0.9) ? maxFaults(banks) : 0;
   return Array.from({ length }, () => shared ?? random.pick(MATCHING_ADVERSARIES));
 }
@@ -46,13 +44,11 @@ export function drawMatchingScenario(seed: number, given: Partial<MatchingScenar
   const random = new Random(seed).fork('matching');
   const banks = given.banks ?? random.pick([2, 2, 3, 4, 4, 4, 4, 4, 5, 7]);
   const adversaries = given.adversaries ?? drawAdversaries(random, banks);
-  const needsAgent = adversaries.some((name) => name === 'two-results' || name === 'false-opening');
   return {
     seed,
     banks,
     periods: banks > 5 ? 2 : random.pick([2, 3, 3, 4]),
     adversaries,
-    agent: needsAgent || random.chance(0.25) ? random.pick(['honest', 'curious'] as const) : null,
     crashes: random.pick([0, 1, 2, 4]),
     drop: random.pick([0, 0.1, 0.4]),
     outages: random.chance(0.4),
@@ -66,7 +62,6 @@ export function drawMatchingScenario(seed: number, given: Partial<MatchingScenar
 export function* smallerMatchingScenarios(scenario: MatchingScenario): Generator<MatchingScenario> {
   const { periods, adversaries, crashes } = scenario;
   if (periods > 1) yield { ...scenario, periods: periods - 1 };
-  if (scenario.agent) yield { ...scenario, agent: null };
   for (const i of adversaries.keys()) yield { ...scenario, adversaries: adversaries.toSpliced(i, 1) };
   if (crashes > 0) yield { ...scenario, crashes: crashes - 1 };
   if (scenario.drop > 0) yield { ...scenario, drop: 0 };

@@ -132,13 +132,6 @@ describe('the ready rules', () => {
 });
 
 describe('two parties', () => {
-  it('are told where a false opening shows', async () => {
-    const files = writeNostro();
-    folder.alter('schema.json', { matching: { ...NOSTRO.matching, netting: true } });
-    const { hints } = await summary('--adversary', 'theirs=false-opening', ...files);
-    expect(hints).toEqual([expect.stringContaining('concordat positions')]);
-  });
-
   it('match a nostro account without a counterparty, and each sees the breaks with its own signs', async () => {
     const files = writeNostro();
     expect(await summary(...files)).toMatchObject({

@@ -53,7 +53,7 @@ const honest = honestWest.session.coSigned!;
 
 describe('an honest pair', () => {
   it('co-signs one result, whose first bank is the one whose name sorts first', () => {
-    expect(honest.result).toMatchObject({ period: 1, first: 1, second: 0, previous: null, net: null });
+    expect(honest.result).toMatchObject({ period: 1, first: 1, second: 0, previous: null });
     expect(honestEast.session.coSigned).toMatchObject({
       result: honest.result,
       signatures: honest.signatures,

@@ -90,7 +90,7 @@ describe('the seal of a period', () => {
 
   it('names the result that it follows, so that a reader sees if two parties have given one up', async () => {
     const two = consortiumOf(2);
-    const result = { period: 3, first: 0, second: 1, previous: 1, body: new Uint8Array(32), net: null };
+    const result = { period: 3, first: 0, second: 1, previous: 1, body: new Uint8Array(32) };
     const sign = (index: number) =>
       signStatement(
         { manifest: two.manifest, suite, index, secrets: two.secrets[index]! },

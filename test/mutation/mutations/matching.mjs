@@ -9,7 +9,6 @@ const CALM = {
   banks: 4,
   periods: 1,
   adversaries: [],
-  agent: null,
   crashes: 0,
   drop: 0,
   outages: false,
@@ -111,7 +110,7 @@ export const matching = [
   {
     name: 'matching-matched-rows-stay-open',
     fault: 'offers reconciled rows again',
-    guarantee: 'once: a row is matched and netted twice',
+    guarantee: 'once: a row is matched twice',
     edits: [{ file: 'matching/open-items.ts', find: 'this.#open.delete(row.id);', replace: '' }],
     campaign: 'matching',
     settings: { ...CALM, periods: 2 },
@@ -120,7 +119,7 @@ export const matching = [
   {
     name: 'matching-reversal-repeated',
     fault: 'offers the reversal of a manual match that is not in force',
-    guarantee: 'once: a match is reversed and netted twice',
+    guarantee: 'once: a match is reversed twice',
     edits: [
       {
         file: 'matching/open-items.ts',
@@ -231,108 +230,5 @@ export const matching = [
     campaign: 'matching',
     settings: { ...CALM, adversaries: ['block-close'] },
     alarm: /^seal:/,
-  },
-  {
-    name: 'matching-opening-unchecked',
-    fault: 'accepts a position that does not open its commitments',
-    guarantee: 'position: a bank claims a false position',
-    edits: [
-      { file: 'matching/netting/position.ts', find: 'sum.equals(committedPoint(total)) &&', replace: '' },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['false-opening'], agent: 'honest' },
-    alarm: /^position: .* accepts a false position/,
-  },
-  {
-    name: 'matching-amounts-unbounded',
-    fault: 'accepts amounts of any size',
-    guarantee: 'position: an amount wraps around the order of the group',
-    edits: [
-      {
-        file: 'matching/netting/position.ts',
-        find: '-AMOUNT_LIMIT < entry.amount && entry.amount < AMOUNT_LIMIT',
-        replace: 'entry.amount !== 0n',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['false-opening'], agent: 'honest' },
-    alarm: /^position: .* accepts a false position/,
-  },
-  {
-    name: 'matching-result-unsigned',
-    fault: 'accepts a position with a result that the counterparty has not signed',
-    guarantee: 'position: an honest bank is convicted of two results',
-    edits: [
-      { file: 'matching/netting/position.ts', find: 'isCoSigned(this.verifier, signed)', replace: 'signed' },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['two-results'], agent: 'honest' },
-    alarm: /^position: .* is refused: two-results/,
-  },
-  {
-    name: 'matching-two-results-accepted',
-    fault: 'does not compare the results that the two banks of a pair show',
-    guarantee: 'zero-sum: accomplices create money',
-    edits: [
-      {
-        file: 'matching/netting/agent.ts',
-        find: 'of banksWithTwoResults(opened.values())',
-        replace: 'of []',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, banks: 7, adversaries: ['two-results', 'two-results'], agent: 'honest' },
-    alarm: /^zero-sum: .* add up to/,
-  },
-  {
-    name: 'matching-breaks-netted',
-    fault: 'nets rows that are paired with differences',
-    guarantee: 'position: open rows are netted in every period',
-    edits: [
-      { file: 'matching/netting/net-amounts.ts', find: "kind !== 'with-differences'", replace: 'kind' },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, agent: 'honest' },
-    alarm: /^position: .* accepts a false position/,
-  },
-  {
-    name: 'matching-reversal-not-netted',
-    fault: 'leaves a reversal out of the net amounts',
-    guarantee: 'position: rows that match again are netted twice',
-    edits: [{ file: 'matching/netting/net-amounts.ts', find: "type === 'reversal'", replace: '!type' }],
-    campaign: 'matching',
-    settings: { ...CALM, periods: 2, agent: 'honest' },
-    alarm: /^position: .* accepts a false position/,
-  },
-  {
-    name: 'matching-answers-ignored',
-    fault: 'opens its pairs with a named bank although that has answered',
-    guarantee: 'disclosure: a curious agent learns the amounts of honest pairs',
-    edits: [
-      {
-        file: 'matching/netting/demand.ts',
-        find: 'disclose(own, missing)',
-        replace: 'disclose(own, demand.banks)',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, agent: 'curious' },
-    alarm: /^disclosure:/,
-  },
-  {
-    name: 'matching-demand-expired-by-one',
-    fault: 'lets one bank end the time for answers',
-    guarantee: 'disclosure: an accomplice of the agent shuts out an honest answer',
-    edits: [
-      {
-        file: 'matching/netting/demand.ts',
-        find: "if (demand.expired.length >= manifest.quorum) failOperation('expired');",
-        replace:
-          "if (demand.expired.length >= (operation.type === 'answer' ? 1 : manifest.quorum)) failOperation('expired');",
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['flood'], agent: 'curious' },
-    alarm: /^disclosure:/,
   },
 ];

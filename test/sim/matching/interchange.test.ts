@@ -84,7 +84,7 @@ describeWithExternalData('one period among 62 grid operators', () => {
   });
 
   it('gives the honest pairs the same counts beside 20 Byzantine parties', { timeout: 600_000 }, async () => {
-    const strategies = MATCHING_ADVERSARIES.filter((name) => name !== 'false-opening');
+    const strategies = MATCHING_ADVERSARIES;
     const byzantine = [...all].filter((_, i) => i % 3 === 2);
     const adversaries = new Map(byzantine.map((party, i) => [party, strategies[i % strategies.length]!]));
     const honest = new Set([...all].filter((party) => !adversaries.has(party)));

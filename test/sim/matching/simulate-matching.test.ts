@@ -27,7 +27,7 @@ describe('simulateMatching', () => {
 
   it('repeats a run with a seed, and draws fresh keys and salts without one', async () => {
     const secretOf = async (seed?: number) =>
-      (await simulateMatching({ ...generate('ab'), seed })).parties[0]!.end!.confirmed[0]!.secret;
+      (await simulateMatching({ ...generate('ab'), seed })).parties[0]!.end!.confirmed[0]!.bodyKey;
     expect(await secretOf(1)).toEqual(await secretOf(1));
     expect(await secretOf()).not.toEqual(await secretOf());
   });

@@ -45,7 +45,6 @@ const TRADES = parseSchema({
     currency: 'currency',
     date: 'value_date',
     mirror: { amount: 'negate', quantity: 'negate' },
-    netting: true,
     passes: [{ key: ['reference'], tolerance: { value_date: { days: 2 }, amount: { absolute: '2' } } }],
   },
 });

@@ -142,10 +142,6 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
   }
   const isSigned = mirrors[roles.amount] !== null;
   if (json.payer && isSigned) refuse('payer', 'is not needed, because the sign of the amount says who pays');
-  for (const member of ['netting', 'prevails'] as const)
-    if (json[member] && !json.payer && !isSigned)
-      refuse(member, 'needs to know who pays: mirror the amount with "negate", or give `payer`');
-  if (json.agent && !json.netting) refuse('agent', 'has no effect without `netting`');
   const { maxToleratedTotal: cap } = json;
   const head: RulesHead = {
     ...layout,
@@ -153,12 +149,9 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
     ...roles,
     mirrors,
     payer: json.payer ? compilePayer(layout, mirrors, json.payer) : null,
-    prevails: json.prevails ?? 'payer',
     calendar: compileCalendar(json),
     maxToleratedTotal:
       cap === undefined ? null : numberIn(cap, scaleOf(fields[roles.amount]!), 'maxToleratedTotal'),
-    netting: json.netting ?? false,
-    agent: json.agent ?? null,
     statuses: json.statuses ?? null,
   };
   return { ...head, passes: compilePasses(head, json.passes) };
@@ -298,21 +291,8 @@ function compilePasses(rules: RulesHead, json: readonly PassJson[]): Pass[] {
     for (const member of pass.key ? (['window', 'group'] as const) : (['tolerance', 'ignore'] as const))
       if (pass[member] !== undefined)
         refuse(`${path}.${member}`, `applies only to a pass with \`${pass.key ? 'equal' : 'key'}\``);
-    const result = (pass.key ? compileKeyPass : compileEqualPass)(rules, pass, name, path);
-    // A match is netted on the date of one party, which could otherwise put off its payment for ever.
-    if (rules.netting && rules.date !== null && !comparedFields(result).includes(rules.date))
-      refuse(
-        path,
-        `must compare "${rules.fields[rules.date]!.name}", because \`netting\` adds up by that date`,
-      );
-    return result;
+    return (pass.key ? compileKeyPass : compileEqualPass)(rules, pass, name, path);
   });
-}
-
-/** Returns the fields in which a pass demands equality or bounds the difference, perhaps without the amount. */
-function comparedFields(pass: Pass): readonly number[] {
-  if (pass.type === 'key') return [...pass.key, ...pass.comparisons.map(({ field }) => field)];
-  return pass.window ? [...pass.equal, pass.window.field] : pass.equal;
 }
 
 /** Finds the shared fields of a list. Two swapped fields must both be in it, or the parties would see different passes. */

@@ -54,7 +54,7 @@ export interface MatchingDefinition {
   readonly currency?: string;
   /** The account between the two parties. Each account gets its own balance proof. */
   readonly account?: string;
-  /** The value date, by which open items age and net positions are grouped. */
+  /** The value date, by which open items age. */
   readonly date?: string;
   /** The party's own identifier of a row. It is local. Without it, a row is identified by its contents. */
   readonly id?: string;
@@ -66,8 +66,6 @@ export interface MatchingDefinition {
   >;
   /** The value that marks the payer's row, if amounts have no sign. Otherwise the payer's amount is negative. */
   readonly payer?: { readonly field: string; readonly value: string };
-  /** The party whose amount and date count when they differ within a tolerance. The default is `payer`. */
-  readonly prevails?: 'payer' | 'payee';
   /**
    * The calendar for `businessDays`. A day is closed if it is closed in any of the named calendars, on the
    * `weekend` (1 is Monday; the default is 6 and 7), or among the `holidays`.
@@ -79,13 +77,6 @@ export interface MatchingDefinition {
   };
   /** The most by which the tolerated amounts of one pair, currency and period may differ in total. */
   readonly maxToleratedTotal?: string;
-  /**
-   * Whether the parties commit to net amounts, from which a settlement agent can verify positions. If the rules name
-   * a `date`, every pass must then compare it.
-   */
-  readonly netting?: boolean;
-  /** With `netting`: the Ed25519 key, in hexadecimal, with which the settlement agent may demand missing positions. */
-  readonly agent?: string;
   /** The names under which files and reports show a row's status, such as a regulator's codes. */
   readonly statuses?: {
     /** The status of matched rows that are equal or within tolerance. */
@@ -154,7 +145,6 @@ export const matchingShape = v.strictObject({
   local: v.optional(names),
   mirror: v.optional(plainObject),
   payer: v.optional(v.strictObject({ field: v.string(), value: v.string() })),
-  prevails: v.optional(v.picklist(['payer', 'payee'])),
   calendar: v.optional(
     v.strictObject({
       names: v.optional(v.array(v.picklist(CALENDAR_NAMES))),
@@ -163,10 +153,6 @@ export const matchingShape = v.strictObject({
     }),
   ),
   maxToleratedTotal: decimalText,
-  netting: v.optional(v.boolean()),
-  agent: v.optional(
-    v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, 'is not 32 bytes in lower-case hexadecimal')),
-  ),
   statuses: v.optional(v.strictObject({ reconciled: status, withDifferences: status, unpaired: status })),
   passes: v.array(passShape),
 });

@@ -82,10 +82,7 @@ export interface MatchingRules {
   /** The mirror of each field, or null if both parties book the same value. */
   readonly mirrors: readonly (Mirror | null)[];
   readonly payer: { readonly field: number; readonly value: Value } | null;
-  readonly prevails: 'payer' | 'payee';
   readonly maxToleratedTotal: bigint | null;
-  readonly netting: boolean;
-  readonly agent: string | null;
   readonly statuses: Readonly<Record<'reconciled' | 'withDifferences' | 'unpaired', string>> | null;
   readonly passes: readonly Pass[];
 }

@@ -50,7 +50,7 @@ describe('a schema with matching rules', () => {
     expect(decode(optionalSchemaCodec, encode(optionalSchemaCodec, schema))).toEqual(schema);
     const reversed = Object.fromEntries(Object.entries(mirror).reverse());
     expect(schemaWith({ mirror: reversed }).digest).toEqual(schema.digest);
-    expect(schemaWith({ netting: true }).digest).not.toEqual(schema.digest);
+    expect(schemaWith({ maxToleratedTotal: '1' }).digest).not.toEqual(schema.digest);
   });
 
   it('signs the holidays of a named calendar, and not its name', () => {
@@ -103,13 +103,9 @@ describe('a schema with matching rules', () => {
     [{ mirror: { buyer: { swap: 'day' } } }, 'mirror.buyer.swap: "buyer" and "day" must have the same type'],
     [{ mirror: { day: 'negate' } }, 'mirror.day: only a number'],
     [{ mirror: { amount: 'flip' } }, 'mirror.amount: is none of'],
-    [{ mirror: {}, netting: true }, 'netting: needs to know who pays'],
-    [{ netting: true, date: 'day', passes: [{ equal: ['reference'] }] }, 'passes[0]: must compare "day"'],
-    [{ netting: true, date: 'day', passes: [{ equal: [], group: 'day' }] }, 'passes[0]: must compare "day"'],
-    [
-      { netting: true, date: 'day', passes: [{ key: ['day'] }, { key: ['reference'], ignore: ['day'] }] },
-      'passes[1]: must compare "day"',
-    ],
+    [{ netting: true }, 'netting: is unknown'],
+    [{ agent: '00'.repeat(32) }, 'agent: is unknown'],
+    [{ prevails: 'payee' }, 'prevails: is unknown'],
     [{ mirror: {}, payer: { field: 'side', value: 'paid' } }, 'payer.field: "side" must have a mirror'],
     [{ passes: [{}] }, 'passes[0]: must have either'],
     [{ passes: [{ key: ['note'] }] }, 'passes[0].key[0]: "note" is not sent'],
