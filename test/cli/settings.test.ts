@@ -109,7 +109,7 @@ describe('a consortium that takes the defaults', () => {
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      guessing: { budget: 50, allowance: 2100 },
+      oprf: { budget: 50, allowance: 2100 },
     });
     expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
 

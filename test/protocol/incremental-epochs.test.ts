@@ -46,7 +46,7 @@ const profiles = [
   },
   {
     profile: 'private',
-    fixture: await consortium(4, 1, { guessing: privateManifest.oprf!, parameters: { statistics: 'open' } }),
+    fixture: await consortium(4, 1, { oprf: privateManifest.oprf!, parameters: { statistics: 'open' } }),
     datasetWith: (changes?: Changes) => withOutputs(tableWith(changes)),
   },
 ];

@@ -118,7 +118,7 @@ const oprf = (await createPrivateConsortium()).under(5n);
 const parameters = { statistics: 'open' } as const;
 const profiles = [
   { profile: 'shared', fixture: await consortium(4, 1, { parameters }) },
-  { profile: 'private', fixture: await consortium(4, 1, { parameters, guessing: oprf.manifest.oprf! }) },
+  { profile: 'private', fixture: await consortium(4, 1, { parameters, oprf: oprf.manifest.oprf! }) },
 ];
 
 describe.each(profiles)('random histories under the $profile profile', ({ profile, fixture }) => {

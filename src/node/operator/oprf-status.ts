@@ -184,9 +184,9 @@ export class OprfStatusTracker {
 
   /** Returns the OPRF details for `epoch.json`, and clears them. */
   takeEpochInfo() {
-    const tags = { silent: [...this.silent] };
+    const oprf = { silent: [...this.silent] };
     this.silent.clear();
-    return { tags };
+    return { oprf };
   }
 
   onEvent(event: Exclude<OprfEvent, { type: 'refused' }>): void {

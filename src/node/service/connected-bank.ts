@@ -256,7 +256,7 @@ async function oprfOptionsOf(
       log.alert('error', 'OPRF share missing', { reason }),
     ),
     // The name of this folder is part of the on-disk format.
-    directory: join(config.directory, 'tags'),
+    directory: join(config.directory, 'oprf'),
     isFirstShare:
       !before ||
       before.indexOf(config.bank) < 0 ||

@@ -41,8 +41,8 @@ export interface EpochInfo {
   readonly skipped?: number;
   readonly notices?: readonly string[];
   readonly durationMs?: number;
-  /** The OPRF servers that did not reply. The name of this member is part of the on-disk format. */
-  readonly tags?: { readonly silent: readonly string[] };
+  /** The OPRF servers that did not reply. */
+  readonly oprf?: { readonly silent: readonly string[] };
 }
 
 /** Returns a run with its scheduled time in ISO 8601, which is null for a requested run. */

@@ -115,7 +115,10 @@ export function expectWrittenBy(path: string, command: string): void {
 export function expectNoRealManifest(directory: string): void {
   const path = join(directory, 'manifest.json');
   if (existsSync(path) && !isDryRunManifest(path))
-    outputError(path, 'it is not the manifest of a dry run, and is not overwritten; choose another --out');
+    outputError(
+      path,
+      'it is not the manifest of a dry run of this version, and is not overwritten; choose another --out',
+    );
 }
 
 /**
@@ -133,9 +136,8 @@ export function expectNoOtherManifest(path: string, text: string): void {
  */
 function isDryRunManifest(path: string): boolean {
   try {
-    // The file format calls a dry run `rehearsal`.
-    const { format, rehearsal } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
-    return format === 'concordat-manifest' && rehearsal === true;
+    const { format, dryRun } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
+    return format === 'concordat-manifest' && dryRun === true;
   } catch {
     return false;
   }

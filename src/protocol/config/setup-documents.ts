@@ -10,7 +10,7 @@ import { OFFER_LENGTH, predecessorCodec } from '../oprf/dkg/offer.js';
 import { header, hex, hexUpTo } from './document-shapes.js';
 import { MAX_BANKS } from './manifest.js';
 import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
-import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
+import { MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
 import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
@@ -71,16 +71,11 @@ const shapes = {
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
       maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
-      // Optional, because proposals written by earlier versions lack it.
-      disclosureRateLimit: v.optional(
-        v.nullable(whole(0, 2 ** 32 - 1)),
-        DEFAULT_PARAMETERS.disclosureRateLimit,
-      ),
+      disclosureRateLimit: v.nullable(whole(0, 2 ** 32 - 1)),
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),
-    // The OPRF terms. This name is part of the file format.
-    guessing: v.optional(
+    oprf: v.optional(
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
         budget: whole(1, 2 ** 32 - 1),
@@ -145,7 +140,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
     ...(proposal.oprf && {
-      guessing: {
+      oprf: {
         ...terms,
         ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
       },
@@ -223,7 +218,7 @@ function readProposal(json: unknown): ManifestProposal {
     digest,
     schema,
     roles,
-    guessing: oprf,
+    oprf,
     ...rest
   } = checked(shapes.proposal, json);
   let proposal: ManifestProposal;

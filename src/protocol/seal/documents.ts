@@ -1,7 +1,4 @@
-/**
- * The JSON files of manifests and seals. Their member names are part of the file format, so some differ from
- * the names in the code: `rehearsal` is a dry run, and `guessing` the OPRF terms.
- */
+/** The JSON files of manifests and seals. */
 
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
@@ -70,14 +67,14 @@ export interface ManifestDocument {
   /** The protocol parameters, under the names that `ProtocolParameters` uses. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
   /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
   /**
    * The OPRF terms: `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey`. Omitted under
    * the `shared` profile.
    */
-  readonly guessing?: Readonly<Record<string, number | string>>;
+  readonly oprf?: Readonly<Record<string, number | string>>;
   /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -148,10 +145,10 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     },
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     parameters: { ...manifest.parameters },
-    rehearsal: manifest.dryRun,
+    dryRun: manifest.dryRun,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
     ...(oprf && {
-      guessing: {
+      oprf: {
         version: oprf.version,
         budget: oprf.budget,
         allowance: oprf.allowance,

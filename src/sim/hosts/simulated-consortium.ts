@@ -140,7 +140,7 @@ export class SimulatedConsortium {
         ...options,
         consortium: this.consortium,
         // Fork labels determine the run, so they keep their original spelling.
-        random: this.#random.fork('tags'),
+        random: this.#random.fork('oprf'),
         epoch: chain.epoch,
         previous: previous ? previous.#oprfRounds : null,
         violations: this.checker.violations,

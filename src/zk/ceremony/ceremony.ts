@@ -43,7 +43,7 @@ export interface CeremonyTerms {
    */
   readonly beaconSource: string;
   /**
-   * Whether this is a rehearsal, on a circuit of three constraints. It takes only seconds, but its keys
+   * Whether this is a dry run, on a circuit of three constraints. It takes only seconds, but its keys
    * cannot prove statistics.
    */
   readonly practice?: boolean;

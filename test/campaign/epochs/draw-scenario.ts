@@ -61,8 +61,8 @@ export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
 );
 
 /** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `aggregate` with proofs) and its absence rule. */
-export const variantOf = ({ oprf: guessing, statistics, provenRows, absence = 'vote' }: Scenario): string =>
-  `${guessing ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
+export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Scenario): string =>
+  `${oprf ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {

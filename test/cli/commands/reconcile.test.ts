@@ -222,7 +222,7 @@ describe('reconcile', () => {
       const { stdout } = await unseeded('--json', '--out', folder);
       expect(JSON.parse(stdout).seed).toBeNull();
       const manifest = JSON.parse(read(`${folder}/manifest.json`));
-      expect(manifest.rehearsal).toBe(true);
+      expect(manifest.dryRun).toBe(true);
       keys.push(
         ...manifest.banks.flatMap(({ id: _, ...each }: Record<string, string>) => Object.values(each)),
       );
@@ -331,10 +331,10 @@ describe('old output', () => {
   });
 
   it.each([
-    ['of a real consortium', { format: 'concordat-manifest', version: 1, rehearsal: false }],
+    ['of a real consortium', { format: 'concordat-manifest', version: 1, dryRun: false }],
     ['of an older version', { format: 'concordat-manifest', version: 1 }],
-    ['of no kind', { rehearsal: true }],
-    ['whose mark is none', { format: 'concordat-manifest', rehearsal: 'true' }],
+    ['of no kind', { dryRun: true }],
+    ['whose mark is none', { format: 'concordat-manifest', dryRun: 'true' }],
     ['that is null', null],
     ['that is no JSON', '{'],
   ])(
@@ -345,7 +345,7 @@ describe('old output', () => {
       put('bank-2.csv', '');
       const before = read('out/seal.json');
       expect(refusal(await run(), 2)).toBe(
-        'out/manifest.json: it is not the manifest of a dry run, and is not overwritten; choose another --out',
+        'out/manifest.json: it is not the manifest of a dry run of this version, and is not overwritten; choose another --out',
       );
       expect(read('out/manifest.json')).toBe(text);
       expect(read('out/seal.json')).toBe(before);

@@ -218,7 +218,7 @@ describe('a manifest', () => {
     'quorum',
     'schema',
     'parameters',
-    'rehearsal',
+    'dryRun',
     'banks',
     'canonical',
   ])('is refused with another %s', async (field) => {

@@ -69,7 +69,7 @@ function createManifest({
 }: NetworkTerms) {
   const ids = Array.from({ length: 3 * faults + 1 }, (_, i) => `bank-${i}`);
   const consortium = once(faults, () =>
-    createConsortium({ name: 'tags', ids, faults, schema, suite, random: new Random(1) }),
+    createConsortium({ name: 'oprf', ids, faults, schema, suite, random: new Random(1) }),
   );
   const ordered = <T>(list: readonly T[]) => (isReversed ? list.toReversed() : list);
   const key = draw(`key ${version}`);
@@ -77,7 +77,7 @@ function createManifest({
   const oprf = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
   const { parameters, banks } = consortium.manifest;
   const body = {
-    name: 'tags',
+    name: 'oprf',
     faults,
     schema,
     parameters,

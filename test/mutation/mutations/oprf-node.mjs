@@ -147,7 +147,7 @@ export const oprfNode = [
       {
         file: 'node/oprf/host.ts',
         find: "join(directory, 'lock')",
-        replace: "join(this.node.directory, 'tags-lock')",
+        replace: "join(this.node.directory, 'oprf-lock')",
       },
     ],
     campaign: 'oprf-node',

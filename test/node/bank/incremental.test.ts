@@ -107,7 +107,7 @@ describe('an epoch after the first', () => {
     await expectTwoEpochs();
     // Without its cache, the bank still knows the element of a key that the base has.
     await world.bank('a').close();
-    rmSync(world.at('a/state/tags/witnesses'));
+    rmSync(world.at('a/state/oprf/witnesses'));
     const from = world.lines.length;
     await world.open('a', { records });
     await until(() => world.bank('a').status().linked.length === 3);

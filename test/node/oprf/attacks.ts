@@ -28,7 +28,7 @@ const endOf = (promise: Promise<unknown>): Promise<string> =>
     (error) => (isConcordatError(error) ? error.code : String(error)),
   );
 
-const [COUNTS, ELEMENTS] = ['tags/counts', 'tags/witnesses'];
+const [COUNTS, ELEMENTS] = ['oprf/counts', 'oprf/witnesses'];
 const ALL = [0, 1, 2, 3];
 
 function openNodes(harness: OprfHarness): Promise<Node[]> {
@@ -137,12 +137,12 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(
       harness.eventsOf(0, 'cache-dropped')[0]?.reason,
       'other-key',
-      'tags: a new key is not told from damage',
+      'oprf: a new key is not told from damage',
     );
     same(
       [(await harness.evaluate(datasetOf(7)))?.obtained, (await harness.hosts[2]!.status()).countsLost],
       [14, false],
-      'tags: not voided',
+      'oprf: not voided',
     );
     [harness.consortium, harness.store] = [FOUNDED, 'fourth'];
     same(await endOf(harness.open(1)), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');

@@ -86,7 +86,7 @@ export class OprfHarness {
       },
       oprf: {
         share: shares![bank]!,
-        directory: 'tags',
+        directory: 'oprf',
         threads: 0,
         patienceMs: 6000,
         now: () => this.#now,

@@ -119,7 +119,7 @@ describe('nodes under the private profile', () => {
       /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(metricsText(monitor, null)),
     );
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
-    expect(statSync(world.at('a/state/tags/witnesses')).mode & 0o077).toBe(0);
+    expect(statSync(world.at('a/state/oprf/witnesses')).mode & 0o077).toBe(0);
 
     const token = 'a1'.repeat(32);
     const server = await serveOperator({

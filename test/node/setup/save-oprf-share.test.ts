@@ -74,5 +74,5 @@ it('a private consortium that was created from code seals an epoch with openBank
   const rows = [];
   for await (const row of value!.rows!) rows.push(row);
   expect(rows).toEqual([{ id: 7n }]);
-  expect(value).toMatchObject({ manifest: { profile: 'private', rehearsal: false } });
+  expect(value).toMatchObject({ manifest: { profile: 'private', dryRun: false } });
 });

@@ -38,11 +38,11 @@ describe('an epoch with OPRF outputs', () => {
 
   it('is sealed after as many delays as one without', async () => {
     const times = [];
-    for (const guessing of [undefined, manifest.oprf]) {
-      const fixture = await consortium(4, 1, { guessing: guessing ?? undefined });
+    for (const oprf of [undefined, manifest.oprf]) {
+      const fixture = await consortium(4, 1, { oprf: oprf ?? undefined });
       const datasets = [0, 0, 1, 1].map((i) => fixture.datasets[i]!);
       const net = new Net(fixture, {
-        datasets: guessing ? datasets.map((dataset) => withOutputs(dataset)) : datasets,
+        datasets: oprf ? datasets.map((dataset) => withOutputs(dataset)) : datasets,
       });
       expect(
         net
@@ -102,7 +102,7 @@ describe('an epoch with OPRF outputs', () => {
 
   it('has evidence against a dealer of other OPRF elements than it claims, and none against an honest one', async () => {
     const fixture = await consortium(4, 1, {
-      guessing: manifest.oprf!,
+      oprf: manifest.oprf!,
       parameters: { statistics: 'none' },
     });
     const { manifest: terms, sign } = fixture;

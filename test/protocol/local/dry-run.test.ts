@@ -51,7 +51,7 @@ describe('reconcile', () => {
   it('marks its manifest as a dry run, with a seed and without, and its seal says so', async () => {
     for (const seed of [{}, { seed: 1 }]) {
       const { manifest, seal } = await reconcile({ schema, datasets, ...seed });
-      expect(manifest.rehearsal).toBe(true);
+      expect(manifest.dryRun).toBe(true);
       expect((await verifySeal(manifest, seal)).dryRun).toBe(true);
     }
   });

@@ -70,11 +70,11 @@ describe('the mark of a dry run', () => {
   it('is in the document, which can neither deny nor leave it out', () => {
     for (const [{ manifest, suite }, dryRun] of both()) {
       const document = manifestDocument(manifest);
-      expect(document.rehearsal).toBe(dryRun);
+      expect(document.dryRun).toBe(dryRun);
       expect(readManifest({ ...document }, suite).dryRun).toBe(dryRun);
-      const { rehearsal: _, ...without } = document;
+      const { dryRun: _, ...without } = document;
       for (const said of [!dryRun, String(dryRun), Number(dryRun), null])
-        expect(codeOf(() => readManifest({ ...document, rehearsal: said }, suite))).toBe(
+        expect(codeOf(() => readManifest({ ...document, dryRun: said }, suite))).toBe(
           'DOCUMENT_SUMMARY_MISMATCH',
         );
       expect(codeOf(() => readManifest(without, suite))).toBe('DOCUMENT_SUMMARY_MISMATCH');

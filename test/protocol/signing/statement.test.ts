@@ -58,13 +58,13 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 5', () => {
+  it('is these bytes in protocol version 6', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"f520c8247c5fad91ab58b3c872bbcd3c0b0c0208df2682cdb2a762d965b8053f"`,
+      `"ebfe215f8d272f3a9120d8234514e0a64beab28d99eb0a66b4d474f0d9214dcd"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"3fbd748ccf8a4eff6d13b9eb580b979f6d9d60872938650daa49e13ea3fd051e"`);
+    ).toMatchInlineSnapshot(`"934f2366aba400983d8b54272d3e4c7d59d75250af33fb3ab9c7ff8921f399e6"`);
   });
 
   it('does not slip from one field into the next', () => {

@@ -180,7 +180,7 @@ describe('attacks on the OPRF', () => {
   function consortiumOf(banks: number): Consortium {
     const ids = Array.from({ length: banks }, (_, i) => `bank-${i}`);
     const options = {
-      name: 'tags',
+      name: 'oprf',
       ids,
       faults: (banks - 1) / 3,
       schema: POSITIONS,

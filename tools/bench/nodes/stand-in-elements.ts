@@ -20,7 +20,7 @@ export async function seedElements({ bankFolders, payments }: Consortium): Promi
     JSON.parse(readFileSync(join(bankFolders[0]!, 'manifest.json'), 'utf8')),
   );
   const files = bankFolders.map((folder) => {
-    const directory = join(folder, 'state', 'tags');
+    const directory = join(folder, 'state', 'oprf');
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const context = {
       fs: nodeFileSystem,

@@ -52,7 +52,7 @@ export function generateOprfKey(options: OprfKeyOptions, suite: Suite): Generate
   const { faults, budget, allowance, period = DEFAULT_BUDGET_PERIOD, entropy, before, newKey } = options;
   const predecessor = before ? dkgPredecessorOf(before.manifest) : null;
   // The label is hashed into the key, so it is part of the format.
-  const context = dkgHash('rehearsal', encode(predecessorCodec, predecessor));
+  const context = dkgHash('dry-run', encode(predecessorCodec, predecessor));
   const banks = options.banks.map(({ id, secrets }) => {
     const bank = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
     const share = before?.shares[formerIndex(before.manifest, bank)] ?? null;

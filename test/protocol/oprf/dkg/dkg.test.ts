@@ -42,9 +42,9 @@ const banks = four.map((bank) => ({
   ...setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
   keyOffer: createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
 }));
-const guessing = { version: 1, ...limits };
+const oprfTerms = { version: 1, ...limits };
 const proposal = proposeManifest(
-  { name: 'x', faults: 1, schema: LEDGER, parameters: DEFAULT_PARAMETERS, banks, oprf: guessing },
+  { name: 'x', faults: 1, schema: LEDGER, parameters: DEFAULT_PARAMETERS, banks, oprf: oprfTerms },
   suite.bls,
 );
 const reveals = four.map((bank, i) => revealShare(proposal, banks[i]!, suite.bls, bank.secrets, bank));
