@@ -24,6 +24,7 @@ export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema, parseSchema } from './data/schema/schema-json.js';
 export { Bank } from './protocol/bank.js';
 export type { ReconcileProgress } from './protocol/local/local-run.js';
+export type { BankRecords } from './protocol/local/options.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { verifySeal } from './protocol/seal/verify-seal.js';
 export { type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';

@@ -3,10 +3,12 @@ import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
 import { type ColumnStatistics, statisticsByName } from './data/outcome/named-statistics.js';
 import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
 import { resultRows } from './data/outcome/result.js';
-import type { Dataset } from './data/records/dataset.js';
+import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import type { ReconcileProgress } from './protocol/local/local-run.js';
+import type { BankRecords } from './protocol/local/options.js';
 import type { ManifestDocument, SealDocument } from './protocol/seal/documents.js';
+import type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
 
 /**
  * The options of {@link reconcile}.
@@ -17,10 +19,8 @@ import type { ManifestDocument, SealDocument } from './protocol/seal/documents.j
 export interface ReconcileOptions<S extends Schema = Schema> {
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
-  /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
-  readonly datasets:
-    | Readonly<Record<string, Dataset<NoInfer<S>>>>
-    | readonly { readonly id: string; readonly dataset: Dataset<NoInfer<S>> }[];
+  /** The records of each bank, as an array of rows or a `Dataset`: `{ north: rows, south: dataset }`. */
+  readonly datasets: BankRecords<NoInfer<S>>;
   /** The number f of Byzantine banks to tolerate. The default is the most that n banks allow, ⌊(n − 1)/3⌋. */
   readonly faults?: number;
   /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */
@@ -59,7 +59,8 @@ export interface ReconcileOptions<S extends Schema = Schema> {
 }
 
 /**
- * The result of {@link reconcile}. It is a plain object that `JSON.stringify` accepts.
+ * The result of {@link reconcile}. It is a plain object that `JSON.stringify` accepts. Its method `receipt` is not
+ * enumerable, so a copy such as `{ ...result }` has only the data.
  *
  * @category Reconciling
  * @stable
@@ -78,6 +79,19 @@ export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTa
   readonly statistics: ColumnStatistics | null;
   /** The traffic of the epoch among all banks, without transport headers. */
   readonly traffic: { readonly messages: number; readonly bytes: number };
+  /**
+   * Returns a proof of what the result says about one key, for `verifyReceipt` of `concordat/verify`. It shows that key's row
+   * and no other. Like the seal, it is marked as a dry run.
+   *
+   * @param options `key` is an object with the key fields, which are read and normalised like those of a row. A key that is not in
+   * the result gets a receipt only with `absence`, because under the `shared` profile the reader could test guesses of up to six
+   * neighbouring keys.
+   * @throws `RECEIPT_KEY_ABSENT`; `VALUE_INVALID` for an invalid key; `RESULT_NOT_SEALED` without agreement; `OPTION_INVALID`
+   */
+  receipt(options: {
+    readonly key: KeyInput<S>;
+    readonly absence?: boolean | undefined;
+  }): Promise<ReceiptDocument>;
 }
 
 const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
@@ -104,10 +118,12 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
  *
  * The work is done on the calling thread, which returns to the event loop between steps.
  *
- * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; the reason of `options.signal`
+ * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
+ * `row`, counted from 0; the reason of `options.signal`
  * @example
  * ```ts
- * import { Dataset, defineSchema, reconcile } from 'concordat';
+ * import { defineSchema, reconcile } from 'concordat';
+ * import { verifyReceipt } from 'concordat/verify';
  *
  * const schema = defineSchema({
  *   name: 'accounts',
@@ -116,11 +132,14 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
  *   key: ['account'],
  *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
- * const copyOf = (balance: string) => Dataset.fromObjects(schema, [{ account: 1, balance }]);
+ * const copyOf = (balance: string) => [{ account: 1, balance }];
  * const datasets = { north: copyOf('12.50'), south: copyOf('12.50'), east: copyOf('12.50'), west: copyOf('99.00') };
  *
- * const { rows, breaks } = await reconcile({ schema, datasets, signal: AbortSignal.timeout(60_000) });
+ * const { rows, breaks, manifest, receipt } = await reconcile({ schema, datasets, signal: AbortSignal.timeout(60_000) });
  * console.log(rows, breaks[0]?.dissenters); // [ { account: 1n, balance: '12.50' } ] [ 'west' ]
+ *
+ * const { key, claim } = await verifyReceipt(manifest, await receipt({ key: { account: 1 } }));
+ * console.log(key, claim.state); // { account: 1n } present
  * ```
  * @category Reconciling
  * @stable
@@ -135,19 +154,21 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     optionError('onProgress', 'is not a function');
   signalOption(signal)?.throwIfAborted();
   // Loaded on demand, so that a program that makes no dry run does not load its host and the derivation of keys.
-  const [{ setUpReconcile }, { runLocally }, documents, { shownResult }] = await Promise.all([
-    import('./protocol/local/options.js'),
-    import('./protocol/local/local-run.js'),
-    import('./protocol/seal/documents.js'),
-    import('./report/model/revealed.js'),
-  ]);
-  const setup = await setUpReconcile(settings);
+  const [{ setUpReconcile }, { runLocally }, { localReceipts }, documents, { shownResult }] =
+    await Promise.all([
+      import('./protocol/local/options.js'),
+      import('./protocol/local/local-run.js'),
+      import('./protocol/local/local-receipts.js'),
+      import('./protocol/seal/documents.js'),
+      import('./report/model/revealed.js'),
+    ]);
+  const setup = await setUpReconcile(settings, signal);
   const clock = () => performance.now();
   const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress });
 
   const ids = setup.banks.map(({ id }) => id);
   const result = shownResult(record, ids, setup.reportOf ?? null);
-  return {
+  const data: Omit<ReconcileResult, 'receipt'> = {
     agreement: result !== null,
     ...reconciledTable(
       schema,
@@ -159,4 +180,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     statistics: statisticsByName(schema, result?.outcome.statistics ?? null),
     traffic: record.traffic.total,
   };
+  const sealed = result && { seal: result.seal, base: result.outcome.base, list: result.outcome.list };
+  // An enumerable function would keep `structuredClone` and `postMessage` from copying the result.
+  const receipt = { value: localReceipts(consortium, sealed, setup.suite), enumerable: false };
+  return Object.defineProperty(data, 'receipt', receipt) as ReconcileResult;
 }

@@ -12,7 +12,7 @@
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
-export type { VerifiedReceipt } from './protocol/seal/receipts/claim.js';
+export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/claim.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export type { VerifyOptions } from './protocol/seal/verifier.js';
 export {

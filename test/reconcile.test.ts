@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../src/data/records/dataset.js';
-import { defineSchema } from '../src/data/schema/schema-json.js';
+import { defineSchema, parseSchema } from '../src/data/schema/schema-json.js';
 import type { ReconcileProgress } from '../src/protocol/local/local-run.js';
+import { verifyReceipt } from '../src/verify.js';
 import { reconcile } from './sim/remembered.js';
 
 const definition = {
@@ -108,7 +109,145 @@ describe('the result of reconcile', async () => {
     let calls = 0;
     const failed = await reconcile({ ...options, decide: () => ({ limit: calls++ }) });
     expect(failed).toMatchObject({ agreement: false, seal: null, rows: [], breaks: [] });
+    await expect(failed.receipt({ key: { id: 1 } })).rejects.toMatchObject({ code: 'RESULT_NOT_SEALED' });
   });
+});
+
+describe('reconcile with plain rows', () => {
+  const row = { id: 1, limit: 5, balance: '1' };
+
+  it('gives the same result as with datasets, and takes both in one call', async () => {
+    const mixed = { ...datasets, south: datasets.south!.toObjects(), west: datasets.west!.toObjects() };
+    expect(await reconcile({ ...options, datasets: mixed })).toEqual(await reconcile(options));
+  });
+
+  it('reads an iterator once, and gives its rows to every bank that has it', async () => {
+    const dataset = [row].values();
+    const { rows, breaks } = await reconcile({
+      ...options,
+      datasets: [...others, 'west'].map((id) => ({ id, dataset })),
+    });
+    expect({ rows, breaks }).toEqual({
+      rows: [{ id: 1n, limit: 5n, balance: '1.00', seen: null }],
+      breaks: [],
+    });
+  });
+
+  it.each([
+    [{ ...row, id: 2, balance: '1.234' }, 'DATASET_ROW_INVALID', 'east, row 1: "balance"'],
+    [{ ...row, id: 2, sen: seen }, 'DATASET_ROW_INVALID', 'east, row 1: "sen" is not a field'],
+    [row, 'DATASET_DUPLICATE_KEY', 'east, row 1: row 0 has the key "1" too'],
+  ])('names the bank and the row that it refuses (%#)', async (second, code, text) => {
+    await expect(
+      reconcile({ ...options, datasets: { ...datasets, east: [row, second] } }),
+    ).rejects.toMatchObject({
+      detail: { code, bank: 'east', row: 1 },
+      message: expect.stringContaining(text),
+    });
+  });
+
+  it('stops reading rows if the signal aborts', async () => {
+    const controller = new AbortController();
+    function* east() {
+      yield row;
+      controller.abort('enough');
+      yield { ...row, id: 2 };
+      throw new Error('read too far');
+    }
+    const run = reconcile({ ...options, datasets: { ...datasets, east: east() }, signal: controller.signal });
+    await expect(run).rejects.toBe('enough');
+  });
+});
+
+describe.each(['shared', 'private'] as const)(
+  'a receipt from reconcile under the %s profile',
+  async (profile) => {
+    // Only two banks hold key 11, so they can neither vote it in nor be outvoted.
+    const with11 = (bank: string) => [...datasets[bank]!.toObjects(), { id: 11, limit: 5, balance: '0' }];
+    const result = await reconcile({
+      ...options,
+      profile,
+      datasets: { ...datasets, north: with11('north'), east: with11('east') },
+    });
+    const { manifest, receipt } = result;
+    const verify = async (request: Parameters<typeof receipt>[0]) =>
+      verifyReceipt(manifest, JSON.parse(JSON.stringify(await receipt(request))));
+
+    it('proves a whole row, a partial row, and an undecided key', async () => {
+      expect(await verify({ key: { id: 2 } })).toMatchObject({
+        resultRoot: result.seal!.resultRoot,
+        dryRun: true,
+        claim: { state: 'present', row: result.rows[1] },
+      });
+      expect(await verify({ key: { id: '3' } })).toMatchObject({
+        claim: { state: 'present', row: result.partialRows[0] },
+        undecidedFields: ['balance'],
+      });
+      expect((await verify({ key: { id: 11n } })).claim.state).toBe('undecided');
+    });
+
+    it('proves an absence only on request', async () => {
+      // West alone holds this key, and was outvoted.
+      const key = { id: 10n };
+      await expect(receipt({ key })).rejects.toMatchObject({ code: 'RECEIPT_KEY_ABSENT' });
+      expect(await verify({ key, absence: true })).toMatchObject({ key, claim: { state: 'absent' } });
+    });
+
+    it.each<[object, string]>([
+      [{ key: {} }, '"id" is missing'],
+      [{ key: { id: 1.5 } }, '"id" is not a whole number'],
+      [{ id: 1 }, 'id is not an option'],
+      [{ key: { id: 99 }, absence: 'false' }, 'absence is neither true nor false'],
+    ])('is refused for a wrong request (%#)', async (request, text) => {
+      await expect(receipt(request as never)).rejects.toThrow(text);
+    });
+
+    it('does not keep the result from being cloned', () => {
+      expect(structuredClone(result).rows).toEqual(result.rows);
+    });
+  },
+);
+
+it('a value of every type is the same in the rows and in a verified receipt, in the key too', async () => {
+  const fields = {
+    integer: { type: 'integer' },
+    decimal: { type: 'decimal', scale: 2 },
+    date: { type: 'date' },
+    timestamp: { type: 'timestamp' },
+    boolean: { type: 'boolean' },
+    string: { type: 'string' },
+    enum: { type: 'enum', values: ['open', 'closed'] },
+  } as const;
+  const names = Object.keys(fields) as (keyof typeof fields)[];
+  const optional = Object.fromEntries(
+    names.map((name) => [`${name}Value`, { ...fields[name], optional: true }]),
+  );
+  const everyType = parseSchema({
+    ...definition,
+    key: names.toReversed(),
+    fields: { ...fields, ...optional },
+  });
+  const key = {
+    integer: -(2n ** 60n) - 1n,
+    decimal: '12.50',
+    date: '2024-12-31',
+    timestamp: seen,
+    boolean: false,
+    string: '1',
+    enum: 'open',
+  };
+  const filled = { ...key, ...Object.fromEntries(names.map((name) => [`${name}Value`, key[name]])) };
+  const otherKey = { ...key, boolean: true, timestamp: new Date(0) };
+  const empty = { ...otherKey, ...Object.fromEntries(names.map((name) => [`${name}Value`, null])) };
+  const copies = [...others, 'west'].map((id) => ({ id, dataset: [filled, empty] }));
+  const { rows, manifest, receipt } = await reconcile({ ...options, schema: everyType, datasets: copies });
+  expect(rows).toStrictEqual([filled, empty]);
+  for (const [i, row] of rows.entries()) {
+    const verified = await verifyReceipt(manifest, await receipt({ key: row }));
+    expect(verified.key).toStrictEqual([key, otherKey][i]);
+    expect(verified.claim).toStrictEqual({ state: 'present', row });
+    expect(JSON.parse(JSON.stringify(verified)).claim.row).toEqual(JSON.parse(JSON.stringify(row)));
+  }
 });
 
 describe('a run of reconcile', () => {
@@ -154,6 +293,8 @@ describe('a run of reconcile', () => {
     [{ schema: defineSchema({ ...definition, version: 2 }) }, 'under another schema: accounts version 1'],
     [{ datasets: new Map(Object.entries(datasets)) }, 'datasets is neither'],
     [{ datasets: Object.values(datasets) }, 'each item must be { id, dataset }'],
+    [{ datasets: { ...datasets, west: Promise.resolve([]) } }, 'has "west", which is neither a list of rows'],
+    [{ datasets: { ...datasets, west: 'west.csv' } }, 'has "west", which is neither a list of rows'],
     [{ signal: new AbortController() }, 'signal is not an AbortSignal'],
     [{ onprogress: () => {} }, 'did you mean "onProgress"?'],
     [{ decide: {} }, 'decide is not a function'],

@@ -12,6 +12,7 @@ import { hash } from '../crypto/hashes/hash.js';
 import { leafHash, verifyInclusion } from '../crypto/merkle/merkle.js';
 import { matchingRules } from '../data/schema/matching/compile.js';
 import type { MatchingRules } from '../data/schema/matching/rules.js';
+import { type Row, toRow } from '../data/schema/row.js';
 import { formatValue, type Value } from '../data/schema/value.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { canonicalBytes, expectSummary, readManifest } from '../protocol/seal/documents.js';
@@ -220,7 +221,12 @@ function refuse(code: MatchReceiptError['code']): never {
  * @category Verifying
  * @experimental
  */
-export interface VerifiedMatchReceipt extends Pick<MatchReceiptDocument, 'period' | 'kind' | 'parties'> {
+export interface VerifiedMatchReceipt extends Pick<MatchReceiptDocument, 'period' | 'kind'> {
+  /**
+   * The two parties, in the order of their names, each with the shared fields of its rows as it booked them. Values have
+   * the same types as in a `Row`, and `JSON.stringify` accepts them.
+   */
+  readonly parties: readonly { readonly name: string; readonly rows: readonly Row[] }[];
   /** The digest of the manifest, as 64 hexadecimal digits. */
   readonly consortiumId: string;
   /**
@@ -251,7 +257,16 @@ export function checkMatchReceipt(
   if (!isInBody(rules, receipt)) refuse('RECEIPT_MATCH_NOT_IN_RESULT');
   const expected = matchReceiptDocument(manifest, seal, receipt);
   expectSummary('match-receipt', document, expected);
-  const { period, kind, parties } = expected;
+  const { period, kind } = expected;
+  const sharedFields = (row: readonly Value[]): Row =>
+    toRow(
+      manifest.schema,
+      row.map((value, field) => (rules.shared.includes(field) ? value : undefined)),
+    );
+  const parties = SIDES.map((side, i) => ({
+    name: expected.parties[i]!.name,
+    rows: receipt.match[side].map((row) => sharedFields(sharedRow(rules, row, side))),
+  }));
   const matchId = toHex(hash('match-id', pairResultDigest(coSigned.result), uint64(receipt.proof.position)));
   return {
     consortiumId: toHex(manifest.consortiumId),

@@ -91,8 +91,8 @@ describe('a receipt', () => {
       kind: 'within-tolerance',
       dryRun: true,
       parties: [
-        { name: 'east', rows: [{ reference: 'ref-b', amount: '-201' }] },
-        { name: 'west', rows: [{ reference: 'ref-b', amount: '200' }] },
+        { name: 'east', rows: [{ reference: 'ref-b', amount: -201n }] },
+        { name: 'west', rows: [{ reference: 'ref-b', amount: 200n }] },
       ],
     });
   });

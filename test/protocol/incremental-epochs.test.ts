@@ -15,9 +15,9 @@ import type { PromiseStatement } from '../../src/node/ledger/statements.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
+import type { VerifiedClaim } from '../../src/protocol/seal/receipts/claim.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
-import type { ReceiptClaim } from '../../src/protocol/seal/receipts/receipt.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, LEDGER, Net, type NetOptions } from './fixtures/network.js';
 
@@ -132,12 +132,10 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
     const issuer = new ReceiptIssuer(result, signatures, suite);
     const claims = ['0', '1', '5'].map((key) => checkReceipt(manifest, issuer.receipt([key]), suite).claim);
-    const amountOf = (claim: ReceiptClaim) => claim.state === 'present' && claim.row[LEDGER.fields[1]!.name];
-    expect(claims.map(amountOf).map((text) => text && BigInt(text.replace('.', '')))).toEqual([
-      0n,
-      11n,
-      undefined,
-    ]);
+    const amountOf = (claim: VerifiedClaim) => claim.state === 'present' && claim.row[LEDGER.fields[1]!.name];
+    expect(
+      claims.map(amountOf).map((text) => (text === undefined ? text : BigInt(String(text).replace('.', '')))),
+    ).toEqual([0n, 11n, undefined]);
   });
 
   it('bring the common records and removals to a bank that is left out', () => {

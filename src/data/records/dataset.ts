@@ -33,9 +33,17 @@ export type DatasetError =
       readonly key: string;
       /** Whether the two rows are the same record. */
       readonly identical: boolean;
+      /** The bank whose rows these are, if they were given to `reconcile` or `simulate`. */
+      readonly bank?: string;
     }
   /** A value in the row is invalid for its field; `reason` says which. */
-  | { readonly code: 'DATASET_ROW_INVALID'; readonly row: number; readonly reason: string }
+  | {
+      readonly code: 'DATASET_ROW_INVALID';
+      readonly row: number;
+      readonly reason: string;
+      /** The bank whose row it is, if the rows were given to `reconcile` or `simulate`. */
+      readonly bank?: string;
+    }
   /** A key digest in `DatasetChanges.removed`, at index `place`, matches no record. */
   | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
   /** The dataset lacks OPRF outputs under the manifest's OPRF key. */

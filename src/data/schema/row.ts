@@ -51,6 +51,13 @@ export type RowInput<S extends Schema = Schema> = TypesOf<S>['input'];
 /** The key fields of a row. */
 export type RowKey<S extends Schema = Schema> = Flatten<Pick<Row<S>, TypesOf<S>['key']>>;
 
+/** The key fields of a row, in any form that the library accepts. */
+export type KeyInput<S extends Schema> = {
+  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
+    ? RowInput<S>[Name]
+    : FieldValue | number;
+};
+
 /** A row that has its key, but lacks the fields that stayed unresolved. */
 export type PartialRow<S extends Schema = Schema> = Flatten<RowKey<S> & Partial<Row<S>>>;
 
@@ -207,6 +214,15 @@ export function readKey({ fields, key }: Schema, row: unknown): Value[] {
     checkValue(field, value);
     return value;
   });
+}
+
+/**
+ * Reads the key fields of a row, and returns their texts in the order of the schema's key, as a receipt has them.
+ * @throws `ValueError`
+ */
+export function keyTexts(schema: Schema, row: unknown): string[] {
+  const values = readKey(schema, row);
+  return schema.keyIndexes.map((f) => formatValue(schema.fields[f]!, values[f]!));
 }
 
 /** Returns whether a value can be a row. Lists, maps and promises cannot: their contents are not properties. */

@@ -6,9 +6,8 @@ import * as v from 'valibot';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Result, resultChanges, resultRows, storedRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
-import { isRowObject, readField, toRow, toRows } from '../../data/schema/row.js';
+import { isRowObject, keyTexts, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
@@ -117,9 +116,9 @@ export class ResultStore {
    * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `USAGE_INVALID`, `VALUE_INVALID`
    */
   keyTexts(epoch: number, key: unknown): string[] {
-    const { fields, keyIndexes, key: names } = this.#readComplete(epoch).manifest.schema;
-    if (!isRowObject(key)) usageError(`key must be an object with the key fields: ${names.join(', ')}`);
-    return keyIndexes.map((f) => formatValue(fields[f]!, readField(fields[f]!, key, true)));
+    const { schema } = this.#readComplete(epoch).manifest;
+    if (!isRowObject(key)) usageError(`key must be an object with the key fields: ${schema.key.join(', ')}`);
+    return keyTexts(schema, key);
   }
 
   /** Returns whether the bank has the f + 1 signatures of an epoch's root that a receipt needs. */

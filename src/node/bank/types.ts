@@ -4,11 +4,11 @@
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
+import type { KeyInput, OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import type { KeyInput, TableChange } from '../feeds/program-feed.js';
+import type { TableChange } from '../feeds/program-feed.js';
 import type { DecisionsHandle } from '../replication/open-decisions.js';
 import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';

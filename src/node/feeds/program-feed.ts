@@ -1,18 +1,11 @@
 /** The feed behind `bank.apply`: it checks the changes that a program gives, and passes them on. */
 
 import { numberingRows, rowValues } from '../../data/records/row-loader.js';
-import { isRowObject, type RowInput, readField, type TypesOf } from '../../data/schema/row.js';
-import type { FieldValue, Schema } from '../../data/schema/schema-types.js';
+import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
+import type { Schema } from '../../data/schema/schema-types.js';
 import type { Value } from '../../data/schema/value.js';
 import { usageError } from '../../system/errors.js';
 import type { Feed, FeedChange, FeedSink } from './feed.js';
-
-/** The key fields of a row, in any form that the library accepts. */
-export type KeyInput<S extends Schema> = {
-  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
-    ? RowInput<S>[Name]
-    : FieldValue | number;
-};
 
 /**
  * One change to a bank's table, for {@link BankHandle.apply}.

@@ -24,65 +24,36 @@ const ITEM_BYTES = 32;
  * @throws `OPTION_INVALID` if a whole period's budget yields no output
  */
 export async function evaluateLocally(
-  { manifest, secrets, shares }: Consortium,
+  consortium: Consortium,
   suite: Suite,
   datasets: readonly Dataset[],
   host: { readonly pause: () => Promise<void>; readonly onMessages: (count: number) => void },
 ): Promise<{ readonly datasets: Dataset[]; readonly oprf: OprfRecord }> {
   host.onMessages(0);
-  const terms = oprfTermsOf(manifest);
+  const terms = oprfTermsOf(consortium.manifest);
   const caches = datasets.map(() => new OprfElementCache(terms.commitments[0]!));
   const counts = datasets.map((): OprfCountsSource => 'new');
   const volume = { messages: 0, bytes: 0 };
   const missingInputs = () => datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
 
-  /** Lets each bank request its inputs at the time `now`, and delivers messages until none is left. */
-  async function exchange(wanted: readonly Uint8Array[], now: number): Promise<void> {
-    const parties = secrets.map((secret, bank) => ({
-      manifest,
-      bank,
-      secrets: secret,
-      identity: suite.identity,
-      now,
-    }));
-    const servers = parties.map(
-      (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: counts[bank]! }),
-    );
-    const clients = parties.map((party) => new OprfClient(party));
-    const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
-    const carryOut = async (
-      bank: number,
-      machine: OprfServer | OprfClient,
-      effects: readonly OprfEffect[],
-    ): Promise<void> => {
-      for (const effect of effects) {
-        if (effect.type === 'job') {
-          await host.pause();
-          await carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
-        }
-        if (effect.type === 'persist') counts[bank] = effect.counts;
-        if (effect.type === 'send') inFlight.push({ from: bank, to: effect.to, bytes: effect.bytes });
-        if (effect.type === 'outputs') store(caches[bank]!, effect);
-      }
-    };
-    for (const [bank, client] of clients.entries())
-      await carryOut(bank, client, client.request(wanted[bank]!));
-    for (let message = inFlight.shift(); message; message = inFlight.shift()) {
-      const { from, to, bytes } = message;
-      if (from !== to) {
-        volume.bytes += bytes.length;
-        host.onMessages(++volume.messages);
-      }
-      const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-      await carryOut(to, machine, machine.receive(from, bytes));
-    }
-  }
-
   let wanted = missingInputs();
   const asked = wanted.map(({ length }) => length / ITEM_BYTES);
   let periods = 0;
   for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
-    await exchange(wanted, now);
+    await exchange(consortium, suite, {
+      now,
+      counts,
+      begin: (client, bank) => client.request(wanted[bank]!),
+      pause: host.pause,
+      onEffect: (effect, bank) => {
+        if (effect.type === 'persist') counts[bank] = effect.counts;
+        if (effect.type === 'outputs') store(caches[bank]!, effect);
+      },
+      onMessage: (bytes) => {
+        volume.bytes += bytes.length;
+        host.onMessages(++volume.messages);
+      },
+    });
     const left = missingInputs();
     if (periods > 0 && totalLength(left) === totalLength(wanted))
       optionError('oprfBudget', 'is too small to obtain any OPRF output');
@@ -104,6 +75,83 @@ export async function evaluateLocally(
       proven: new Map(),
     },
   };
+}
+
+/**
+ * Returns the transcript that proves the OPRF output of a key's digest. The first bank requests it from servers that have
+ * granted nothing yet, so it is never refused for lack of budget.
+ */
+export async function localTranscript(
+  consortium: Consortium,
+  suite: Suite,
+  digest: Uint8Array,
+): Promise<Uint8Array> {
+  const transcripts: Uint8Array[] = [];
+  await exchange(consortium, suite, {
+    now: 0,
+    counts: consortium.secrets.map(() => 'new'),
+    begin: (client, bank) => (bank === 0 ? client.requestTranscript(digest) : []),
+    onEffect: (effect) => {
+      if (effect.type === 'transcript') transcripts.push(effect.transcript);
+    },
+  });
+  return transcripts[0]!;
+}
+
+/** The inputs of one exchange among all banks' OPRF clients and servers, and the ways to observe it. */
+interface ExchangeOptions {
+  /** The virtual time in milliseconds. */
+  readonly now: number;
+  /** The counts with which each bank's server starts. */
+  readonly counts: readonly OprfCountsSource[];
+  /** Makes the requests of one bank's client. */
+  readonly begin: (client: OprfClient, bank: number) => readonly OprfEffect[];
+  /** Receives each effect that is neither a job nor a message. */
+  readonly onEffect: (effect: OprfEffect, bank: number) => void;
+  /** Receives each message between two different banks. */
+  readonly onMessage?: (bytes: Uint8Array) => void;
+  /** Awaited before each job. */
+  readonly pause?: () => Promise<void>;
+}
+
+/** Lets each bank make its requests, and delivers messages until none is left. */
+async function exchange(
+  { manifest, secrets, shares }: Consortium,
+  suite: Suite,
+  { now, counts, begin, onEffect, onMessage, pause }: ExchangeOptions,
+): Promise<void> {
+  const parties = secrets.map((secret, bank) => ({
+    manifest,
+    bank,
+    secrets: secret,
+    identity: suite.identity,
+    now,
+  }));
+  const servers = parties.map(
+    (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: counts[bank]! }),
+  );
+  const clients = parties.map((party) => new OprfClient(party));
+  const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
+  const carryOut = async (
+    bank: number,
+    machine: OprfServer | OprfClient,
+    effects: readonly OprfEffect[],
+  ): Promise<void> => {
+    for (const effect of effects) {
+      if (effect.type === 'job') {
+        await pause?.();
+        await carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
+      } else if (effect.type === 'send') inFlight.push({ from: bank, to: effect.to, bytes: effect.bytes });
+      else onEffect(effect, bank);
+    }
+  };
+  for (const [bank, client] of clients.entries()) await carryOut(bank, client, begin(client, bank));
+  for (let message = inFlight.shift(); message; message = inFlight.shift()) {
+    const { from, to, bytes } = message;
+    if (from !== to) onMessage?.(bytes);
+    const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
+    await carryOut(to, machine, machine.receive(from, bytes));
+  }
 }
 
 const totalLength = (lists: readonly Uint8Array[]): number =>

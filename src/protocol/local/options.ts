@@ -1,8 +1,9 @@
 // The options that `reconcile` and the simulator share, and their validation.
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
-import { isRowObject } from '../../data/schema/row.js';
+import { isRowObject, type RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
   defaultStatistics,
@@ -83,12 +84,29 @@ export interface BankDataset {
   readonly dataset: Dataset;
 }
 
+/**
+ * The records of all banks of a dry run, by the bank's name or as a list. Their order is that of the banks in the manifest.
+ *
+ * A bank's records are a `Dataset`, or an array or other iterable of rows, which are checked like those of `Dataset.fromObjects`.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export type BankRecords<S extends Schema = Schema> =
+  | Readonly<Record<string, readonly RowInput<S>[] | Iterable<RowInput<S>> | Dataset<S>>>
+  | readonly {
+      /** The bank's name. */
+      readonly id: string;
+      /** The bank's records. */
+      readonly dataset: readonly RowInput<S>[] | Iterable<RowInput<S>> | Dataset<S>;
+    }[];
+
 /** The options of a dry run on given datasets. `reconcile` accepts some of them, and the command line all. */
 export interface LocalRunOptions extends DryRunOptions {
   /** The schema of all datasets. A dataset whose schema has another digest is refused. */
   readonly schema: Schema;
-  /** The records of each bank, by the bank's name or as a list. Their order is the order of the banks in the manifest. */
-  readonly datasets: Readonly<Record<string, Dataset>> | readonly BankDataset[];
+  /** The records of each bank. */
+  readonly datasets: BankRecords;
   /**
    * Determines the keys and the order of messages, so that the run can be repeated. Anyone who knows the seed can forge the seal.
    * Without a seed, both come from the platform's cryptographic randomness.
@@ -139,40 +157,86 @@ const MIN_DEFAULT_BUDGET = 16;
 const MAX_PERIODS = 100;
 
 /**
- * Validates the options of a dry run on given datasets.
- * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ * Validates the options of a dry run on given datasets, and builds the datasets that are given as rows.
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `DATASET_ROW_INVALID`, `DATASET_DUPLICATE_KEY`; the reason of `signal`
  */
 export async function setUpReconcile(
   options: LocalRunOptions,
+  signal?: AbortSignal,
 ): Promise<DryRunSetup & { readonly banks: readonly BankDataset[] }> {
   const { schema, datasets = {}, seed = null, reportOf = null } = options;
   if (!Array.isArray(datasets) && !isRowObject(datasets))
     optionError('datasets', 'is neither an object of datasets by bank nor a list');
-  const banks: readonly BankDataset[] = Array.isArray(datasets)
+  const given: readonly GivenRecords[] = Array.isArray(datasets)
     ? [...datasets]
-    : Object.entries(datasets as Record<string, Dataset>).map(([id, dataset]) => ({ id, dataset }));
-  if (!banks.every((bank) => typeof bank?.id === 'string'))
+    : Object.entries(datasets).map(([id, dataset]) => ({ id, dataset }));
+  if (!given.every((bank) => typeof bank?.id === 'string'))
     optionError(
       'datasets',
       'is a list, so each item must be { id, dataset } with the name of a bank as its id',
     );
-  const faults = options.faults ?? maxFaults(banks.length);
-  expectTolerance(banks.length, faults);
+  const faults = options.faults ?? maxFaults(given.length);
+  expectTolerance(given.length, faults);
   if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))
     optionError('seed', `is ${seed}, not a whole number from 0`);
-  for (const { id, dataset } of banks) {
-    if (!(dataset instanceof Dataset))
-      optionError('datasets', `has "${id}", which is not a Dataset; Dataset.fromObjects creates one`);
+  expectRules(schema, options);
+  const banks = await loadBanks(schema, given, signal);
+  if (reportOf !== null) bankIndexOf(banks, reportOf, 'reportOf');
+  const epochs = [banks.map(({ dataset }) => dataset)];
+  return { ...(await setUpDryRun(options, { schema, faults, seed, epochs })), banks, reportOf };
+}
+
+/** One bank of the option `datasets`, before its records are checked. */
+interface GivenRecords {
+  readonly id: string;
+  readonly dataset: unknown;
+}
+
+/**
+ * Returns the dataset of each bank. Banks that were given the same rows share one dataset, because an iterator would yield
+ * nothing for the second of them.
+ */
+async function loadBanks(
+  schema: Schema,
+  given: readonly GivenRecords[],
+  signal: AbortSignal | undefined,
+): Promise<BankDataset[]> {
+  const loaded = new Map<unknown, Dataset>();
+  const banks: BankDataset[] = [];
+  for (const bank of given) {
+    const dataset = loaded.get(bank.dataset) ?? (await loadDataset(schema, bank, signal));
+    loaded.set(bank.dataset, dataset);
+    banks.push({ id: bank.id, dataset });
+  }
+  return banks;
+}
+
+async function loadDataset(
+  schema: Schema,
+  { id, dataset }: GivenRecords,
+  signal: AbortSignal | undefined,
+): Promise<Dataset> {
+  if (dataset instanceof Dataset) {
     if (toHex(dataset.schema.digest) !== toHex(schema.digest))
       optionError(
         'datasets',
         `has "${id}" under another schema: ${describeSchema(dataset.schema)}, not ${describeSchema(schema)}`,
       );
+    return dataset;
   }
-  expectRules(schema, options);
-  if (reportOf !== null) bankIndexOf(banks, reportOf, 'reportOf');
-  const epochs = [banks.map(({ dataset }) => dataset)];
-  return { ...(await setUpDryRun(options, { schema, faults, seed, epochs })), banks, reportOf };
+  if (typeof dataset !== 'object' || dataset === null || !(Symbol.iterator in dataset))
+    optionError(
+      'datasets',
+      `has "${id}", which is neither a list of rows nor a Dataset: await a promise, and pass an async iterable to Dataset.fromAsync`,
+    );
+  try {
+    // Unlike `fromObjects`, this returns to the event loop now and then, so that the signal can stop it.
+    return await Dataset.fromAsync(schema, dataset as Iterable<object>, { signal });
+  } catch (error) {
+    if (!isConcordatError(error) || !['DATASET_ROW_INVALID', 'DATASET_DUPLICATE_KEY'].includes(error.code))
+      throw error;
+    throw new ConcordatError({ ...error.detail, bank: id }, `${id}, ${error.message}`, { cause: error });
+  }
 }
 
 const describeSchema = ({ name, version, digest }: Schema): string =>

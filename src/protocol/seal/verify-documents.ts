@@ -13,7 +13,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * `dryRun` yourself. An undecided key is identified by only 64 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
- * @param receipt the parsed JSON that `concordat receipt` wrote
+ * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or a bank returned
  * @throws a `ConcordatError` with a code: `RECEIPT_…` or `MERKLE_…` for an invalid receipt, `VALUE_…` for an invalid value in it,
  * `OPRF_…` or `ENCODING_…` for an invalid transcript, and the codes of `verifySeal` for an invalid manifest or reconfiguration
  * @example
@@ -26,7 +26,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * const manifest = JSON.parse(readFileSync('out/manifest.json', 'utf8'));
  *
  * const { epoch, key, claim } = await verifyReceipt(manifest, receipt);
- * console.log(epoch, key.account, claim.state === 'present' && claim.row.balance); // 0 4711 12.50
+ * console.log(epoch, key.account, claim.state === 'present' && claim.row.balance); // 0 4711n 12.50
  * ```
  *
  * @category Receipts

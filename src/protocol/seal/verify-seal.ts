@@ -16,7 +16,7 @@ import type { VerifyOptions } from './verifier.js';
  * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal
  * @example
  * ```ts
- * import { Dataset, defineSchema, reconcile } from 'concordat';
+ * import { defineSchema, reconcile } from 'concordat';
  * import { verifySeal } from 'concordat/verify';
  *
  * const schema = defineSchema({
@@ -26,8 +26,8 @@ import type { VerifyOptions } from './verifier.js';
  *   key: ['account'],
  *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
- * const dataset = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
- * const datasets = { north: dataset, south: dataset, east: dataset, west: dataset };
+ * const copy = [{ account: 1, balance: '12.50' }];
+ * const datasets = { north: copy, south: copy, east: copy, west: copy };
  * const { manifest, seal } = await reconcile({ schema, datasets });
  *
  * const { epoch, signers, dryRun } = await verifySeal(manifest, seal);

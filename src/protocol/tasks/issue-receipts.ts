@@ -1,5 +1,4 @@
-import { readKey } from '../../data/schema/row.js';
-import { formatValue } from '../../data/schema/value.js';
+import { keyTexts } from '../../data/schema/row.js';
 import type { Manifest } from '../config/manifest.js';
 import type { RootSignature } from '../seal/receipts/cose.js';
 import { ReceiptIssuer } from '../seal/receipts/issuer.js';
@@ -35,9 +34,5 @@ export async function createReceiptIssuer(
     signatures,
     await loadSuite(),
   );
-  return (key, options) => {
-    const values = readKey(schema, key);
-    const texts = schema.keyIndexes.map((f) => formatValue(schema.fields[f]!, values[f]!));
-    return issuer.receipt(texts, options);
-  };
+  return (key, options) => issuer.receipt(keyTexts(schema, key), options);
 }

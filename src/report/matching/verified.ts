@@ -3,7 +3,7 @@
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { checkPeriodSeal, confirmedPeers, periodSealDocument } from '../../matching/period/seal.js';
-import { checkMatchReceipt } from '../../matching/receipt.js';
+import { checkMatchReceipt, type MatchReceiptDocument } from '../../matching/receipt.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { SignatureSuite } from '../../protocol/signing/suite.js';
 import { neutralise } from '../files/formats.js';
@@ -77,7 +77,11 @@ export function describeMatchReceipt(
     Object.fromEntries(
       Object.entries(row).map(([name, text]) => [name, text && redactValue(fields.get(name), text)]),
     );
-  const parties = verified.parties.map(({ name, rows }) => ({ name, rows: rows.map(redacted) }));
+  // The command line shows values as text. The check has compared these texts with the proven rows.
+  const parties = (document as MatchReceiptDocument).parties.map(({ name, rows }) => ({
+    name,
+    rows: rows.map(redacted),
+  }));
   // Values are quoted and invisible characters escaped, so that a row cannot pass for another that looks the same.
   const quoted = (row: object): string =>
     Object.entries(row)

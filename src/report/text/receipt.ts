@@ -2,6 +2,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { REDACTED } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
+import { readReceipt } from '../../protocol/seal/receipts/receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { neutralise } from '../files/formats.js';
 import { DRY_RUN_FACT } from './facts.js';
@@ -18,10 +19,10 @@ export function describeReceipt(
 ): { json: object; verdict: string; facts: [string, string][] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
-  const { claim, undecidedFields } = verified;
-  const key = keyIndexes
-    .map((index) => fields[index]!)
-    .map(({ name, sensitive }) => (sensitive ? REDACTED : verified.key[name]!));
+  const { undecidedFields } = verified;
+  // The command line shows values as `reconciled.csv` has them, which is the only spelling that a valid receipt can have.
+  const { claim, key: keyTexts } = readReceipt(document);
+  const key = keyIndexes.map((f, i) => (fields[f]!.sensitive ? REDACTED : keyTexts[i]!));
   const cells = fields.flatMap(({ name, sensitive }) =>
     claim.state === 'present' && !undecidedFields.includes(name)
       ? [[name, sensitive ? REDACTED : claim.row[name]] as const]

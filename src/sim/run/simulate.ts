@@ -2,8 +2,8 @@ import { optionError } from '../../data/option-error.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { resultRows } from '../../data/outcome/result.js';
-import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import type { BankRecords } from '../../protocol/local/options.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
 import {
   type ManifestDocument,
@@ -77,10 +77,8 @@ export interface SimulateOptions extends GeneratedOptions, ConsortiumSettings {
 export interface SimulateDatasetsOptions<S extends Schema = Schema> extends ConsortiumSettings {
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
-  /** The records of each bank, by the bank's name or as a list. Their order is that of the banks in the manifest. */
-  readonly datasets:
-    | Readonly<Record<string, Dataset<NoInfer<S>>>>
-    | readonly { readonly id: string; readonly dataset: Dataset<NoInfer<S>> }[];
+  /** The records of each bank, as an array of rows or a `Dataset`: `{ north: rows, south: dataset }`. */
+  readonly datasets: BankRecords<NoInfer<S>>;
   /** The strategy of each Byzantine bank, by the bank's name. With more than f of them, no guarantee holds. */
   readonly adversaries?: Readonly<Record<string, AdversaryName | Adversary>>;
   /**
@@ -146,7 +144,7 @@ export function simulate(options?: SimulateOptions): Promise<SimulationResult<Pa
  *
  * @example
  * ```ts
- * import { Dataset, defineSchema } from 'concordat';
+ * import { defineSchema } from 'concordat';
  * import { simulate } from 'concordat/sim';
  *
  * const schema = defineSchema({
@@ -156,7 +154,7 @@ export function simulate(options?: SimulateOptions): Promise<SimulationResult<Pa
  *   key: ['account'],
  *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
- * const copy = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
+ * const copy = [{ account: 1, balance: '12.50' }];
  * const datasets = { north: copy, south: copy, east: copy, west: copy };
  *
  * const { report, rows } = await simulate({ schema, datasets, adversaries: { west: 'falsify' } });

@@ -184,8 +184,20 @@ export async function wrongOptionsDoNotCompile(datasets: Record<string, Dataset<
   const other = defineSchema({ ...head, key: ['id'], fields: { id: { type: 'string' } } });
   // @ts-expect-error a dataset of another schema
   await reconcile({ schema, datasets: { north: Dataset.fromObjects(other, []) } });
-  // @ts-expect-error rows without a dataset
-  await reconcile({ schema, datasets: { north: [{ id: 1, balance: '1' }] } });
+  const { receipt } = await reconcile({
+    schema,
+    datasets: { ...datasets, north: [{ id: 1, balance: '1', state: 'open' }] },
+  });
+  await reconcile({ schema, datasets: [{ id: 'north', dataset: new Set([{ id: 1, balance: '1' }]) }] });
+  // @ts-expect-error a number for a decimal
+  await reconcile({ schema, datasets: { north: [{ id: 1, balance: 1 }] } });
+  // @ts-expect-error a misspelt field
+  await reconcile({ schema, datasets: { north: [{ id: 1, balance: '1', ownr: 'Ada' }] } });
+  // @ts-expect-error a missing field
+  await reconcile({ schema, datasets: { north: [{ id: 1 }] } });
+  await receipt({ key: { id: 1 }, absence: true });
+  // @ts-expect-error a key without its field
+  await receipt({ key: { balance: '1' } });
   // @ts-expect-error a misspelt option
   await reconcile({ schema, datasets, fault: 1 });
   // @ts-expect-error the schema names no such function

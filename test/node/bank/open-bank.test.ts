@@ -78,7 +78,7 @@ describe('an embedded bank', () => {
     const bank = world.bank('a');
     const claimOf = async (k: number, absence = false) =>
       (await verifyReceipt(result!.manifest, await bank.receipt({ epoch: 0, key: { k }, absence }))).claim;
-    expect(await claimOf(1)).toMatchObject({ state: 'present', row: { k: '1', v: 'one' } });
+    expect(await claimOf(1)).toMatchObject({ state: 'present', row: { k: 1n, v: 'one' } });
     expect(await claimOf(2, true)).toEqual({ state: 'absent' });
     await expect(claimOf(2)).rejects.toMatchObject({ code: 'RECEIPT_KEY_ABSENT' });
     await expect(bank.receipt({ epoch: 0, key: { id: 1 } })).rejects.toThrow(/k.* is missing/);

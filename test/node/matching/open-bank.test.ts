@@ -91,10 +91,7 @@ it('two banks carry open rows over periods without a log, and prove a match', as
     first!.manifest,
     await periodsOf('b').receipt({ period: 1, match: 1 }),
   );
-  expect(parties.map(({ rows }) => rows)).toEqual([
-    [{ ref: 'A', amount: '-5' }],
-    [{ ref: 'A', amount: '5' }],
-  ]);
+  expect(parties.map(({ rows }) => rows)).toEqual([[{ ref: 'A', amount: -5n }], [{ ref: 'A', amount: 5n }]]);
   await expect(periodsOf('a').receipt({ period: 1, match: 2 })).rejects.toMatchObject({
     code: 'USAGE_INVALID',
   });

@@ -22,7 +22,7 @@ export interface AuditCase {
   readonly call: 'verifySeal' | 'verifyReceipt';
   readonly manifest: object;
   readonly document: object;
-  /** Part of the result, or `refused` with the code of the error. */
+  /** Part of the result's JSON form, or `refused` with the code of the error. */
   readonly expected: object;
 }
 
@@ -142,9 +142,9 @@ async function transcriptCases(): Promise<AuditCase[]> {
 
 /**
  * Returns the source of an expression that runs cases where `verify` is the module `concordat/verify`. It evaluates to the list of
- * their results.
+ * their results, each in its JSON form.
  */
 export const runningCases = (cases: readonly AuditCase[]): string =>
   `await Promise.all(${JSON.stringify(cases)}.map(({ call, manifest, document }) =>
-    verify[call](manifest, document).catch((error) =>
+    verify[call](manifest, document).then((result) => JSON.parse(JSON.stringify(result))).catch((error) =>
       verify.isConcordatError(error) ? { refused: error.code } : { failed: String(error) })))`;

@@ -25,8 +25,8 @@ describe('the receipts that a host of the core issues', () => {
     const name = manifest.schema.key[0]!;
     const row = sealedTable(manifest, sealed).rows[2]!;
     expect(await verify(issue(row))).toMatchObject({
-      key: { [name]: String(row[name]) },
-      claim: { state: 'present' },
+      key: { [name]: row[name] },
+      claim: { state: 'present', row },
     });
     const absent = { [name]: '999999' };
     expect(() => issue(absent)).toThrow(expect.objectContaining({ code: 'RECEIPT_KEY_ABSENT' }));

@@ -17,6 +17,7 @@ import {
   type TreeEntry,
 } from '../../../data/outcome/result-tree.js';
 import { writeRecord } from '../../../data/records/record.js';
+import { type Row, toKey, toRow } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
@@ -26,15 +27,30 @@ import { type CoseReceipt, decodeCose, isRootSigned, type SealedRoot } from './c
 import {
   digestOfKey,
   expectNormalKey,
+  parseCanonicalKey,
   parseCanonicalValue,
-  type ReceiptClaim,
   type ReceiptDocument,
   readReceipt,
   receiptError,
 } from './receipt.js';
 
 /**
- * The contents of a verified receipt, as plain JSON. Values are text, written as in `reconciled.csv`.
+ * The claim about a key that a receipt has proven.
+ *
+ * @category Receipts
+ * @stable
+ */
+export type VerifiedClaim =
+  /** The key has this row. Undecided fields are omitted. */
+  | { readonly state: 'present'; readonly row: Row; readonly override?: number }
+  /** Some bank holds the key, but nothing about it was decided. */
+  | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
+  /** The key has no row and is not undecided. */
+  | { readonly state: 'absent' };
+
+/**
+ * The contents of a verified receipt. Values have the same types as in the `rows` of a result: an integer is a `bigint`, and a
+ * timestamp a `Date`. `JSON.stringify` accepts the whole and each part.
  *
  * @category Receipts
  * @stable
@@ -47,9 +63,9 @@ export interface VerifiedReceipt {
   /** The result root in that epoch's seal, as 64 hexadecimal digits. */
   readonly resultRoot: string;
   /** The key that the receipt is about, by field name. */
-  readonly key: Readonly<Record<string, string>>;
+  readonly key: Row;
   /** The proven claim: the key is `present` with this `row` by field name, `undecided`, or `absent`. */
-  readonly claim: ReceiptClaim;
+  readonly claim: VerifiedClaim;
   /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
   /** The names of the banks that signed the root, more than f. */
@@ -80,7 +96,8 @@ export function checkReceiptWith(
   const entries = receipt.leaves.map((leaf) => provenEntry(sealed, leaf, signed, suite));
   if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
-  const names = manifest.schema.fields.map(({ name }) => name);
+  const { schema } = manifest;
+  const names = schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
@@ -89,8 +106,8 @@ export function checkReceiptWith(
     consortiumId,
     epoch,
     resultRoot,
-    key: Object.fromEntries(manifest.schema.keyIndexes.map((field, i) => [names[field]!, key[i]!])),
-    claim,
+    key: toKey(schema, parseCanonicalKey(schema, key)),
+    claim: claim.state === 'present' ? { ...claim, row: toRow(schema, valuesOf(schema, claim.row)!) } : claim,
     undecidedFields,
     signers,
   };

@@ -51,7 +51,7 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
   throw new ConcordatError<ReceiptError>({ code, reason }, reason);
 }
 
-/** The claim that a result makes about a key. */
+/** The claim that a result makes about a key, as a receipt's JSON has it. */
 export type ReceiptClaim =
   /**
    * The key has a row. `row` holds the text of each field by name, or null for an empty field. Undecided
@@ -175,16 +175,23 @@ export function parseCanonicalValue(field: Field, text: string): Value {
 }
 
 /**
+ * Parses a key that is given as text. The result has the order of the schema, with null for all other fields.
+ * @throws `ValueError`
+ */
+export function parseCanonicalKey({ fields, keyIndexes }: Schema, key: readonly string[]): Value[] {
+  if (key.length !== keyIndexes.length)
+    valueError('key', `takes one value for each of ${keyIndexes.map((f) => fields[f]!.name).join(', ')}`);
+  return fields.map((field, f) =>
+    keyIndexes.includes(f) ? parseCanonicalValue(field, key[keyIndexes.indexOf(f)]!) : null,
+  );
+}
+
+/**
  * Returns the digest of a key that is given as text.
  * @throws `ValueError`, also for a key of another partition, about which this result says nothing
  */
 export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array {
-  const { fields, keyIndexes } = schema;
-  if (key.length !== keyIndexes.length)
-    valueError('key', `takes one value for each of ${keyIndexes.map((f) => fields[f]!.name).join(', ')}`);
-  const values = fields.map((field, f) =>
-    keyIndexes.includes(f) ? parseCanonicalValue(field, key[keyIndexes.indexOf(f)]!) : null,
-  );
+  const values = parseCanonicalKey(schema, key);
   const digest = keyDigest(schema, values);
   expectInRange(schema, values);
   return digest;

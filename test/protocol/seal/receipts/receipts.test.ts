@@ -67,7 +67,10 @@ const undecided = range(5000, 20).map(of);
 describe('a receipt', () => {
   it('holds for each of 1,000 rows, 1,000 absent keys and 20 undecided ones', () => {
     for (const [id, each] of present.entries())
-      expect(check(each).claim).toEqual({ state: 'present', row: { id: `${id}`, amount: `${7 * id}` } });
+      expect(check(each).claim).toEqual({
+        state: 'present',
+        row: { id: BigInt(id), amount: BigInt(7 * id) },
+      });
     for (const each of absent) expect(check(each).claim.state).toBe('absent');
     for (const each of undecided)
       expect(check(each).claim).toEqual({ state: 'undecided', class: 'unvouched' });

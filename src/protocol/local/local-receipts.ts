@@ -1,0 +1,48 @@
+// Issues receipts for the result of a dry run. It has the keys of all banks, so it waits for no signature and no OPRF server.
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { expectKnownOptions, optionError } from '../../data/option-error.js';
+import { keyTexts } from '../../data/schema/row.js';
+import { signRoot } from '../seal/receipts/cose.js';
+import { ReceiptIssuer, type SealedResult } from '../seal/receipts/issuer.js';
+import { type ReceiptDocument, type ReceiptError, receiptError } from '../seal/receipts/receipt.js';
+import type { Suite } from '../signing/suite.js';
+import type { Consortium } from './consortium.js';
+import { localTranscript } from './local-oprf.js';
+
+/** The key that a receipt is requested for, and whether it may prove an absence. */
+interface ReceiptRequest {
+  readonly key: object;
+  readonly absence?: boolean | undefined;
+}
+
+/**
+ * Returns a function that issues receipts. The banks sign the root when the first one is requested.
+ * @param result the sealed result, or null if the banks did not agree
+ */
+export function localReceipts(
+  consortium: Consortium,
+  result: Omit<SealedResult, 'manifest'> | null,
+  suite: Suite,
+): (request: ReceiptRequest) => Promise<ReceiptDocument> {
+  const { manifest, secrets } = consortium;
+  let issuer: ReceiptIssuer | undefined;
+  return async (request) => {
+    expectKnownOptions(request, { key: true, absence: true });
+    const { absence = false } = request;
+    if (typeof absence !== 'boolean') optionError('absence', 'is neither true nor false');
+    const key = keyTexts(manifest.schema, request.key);
+    if (!result) receiptError('RESULT_NOT_SEALED', 'the banks did not agree, so there is no result to prove');
+    issuer ??= new ReceiptIssuer(
+      { manifest, ...result },
+      secrets.flatMap((own, bank) => signRoot(manifest, result.seal, bank, own, suite) ?? []),
+      suite,
+    );
+    try {
+      return issuer.receipt(key, { absence });
+    } catch (error) {
+      if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
+      const transcript = await localTranscript(consortium, suite, (error.detail as ReceiptError).digest!);
+      return issuer.receipt(key, { absence, transcript });
+    }
+  };
+}
