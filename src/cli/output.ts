@@ -32,12 +32,6 @@ export function printLines(flags: JsonFlag, document: object, lines: readonly st
   else process.stdout.write(`${lines.map((line) => printable(line)).join('\n')}\n`);
 }
 
-/** Returns a function that prints one escaped line of running commentary: to standard output, or with `--json` to standard error. */
-export const linePrinter =
-  ({ json }: JsonFlag) =>
-  (line: string): void =>
-    void process[json ? 'stderr' : 'stdout'].write(`${printable(line)}\n`);
-
 /** Prints one escaped line to standard error, after the program's name. */
 export const warn = (line: string): void => void process.stderr.write(`concordat: ${printable(line)}\n`);
 

@@ -102,10 +102,6 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Verify or compact a bank’s write-ahead log and history.',
     load: () => import('./commands/log.js'),
   },
-  attack: {
-    summary: 'Attack your own staging consortium as a Byzantine member.',
-    load: () => import('./commands/attack.js'),
-  },
 };
 
 /** The text with which every help ends. */

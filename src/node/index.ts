@@ -44,7 +44,6 @@ export type { BankError } from './service/bank-error.js';
 export type { RecordsRequest } from './service/record-reader.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
 export { openBaseStore } from './storage/base-store.js';
-export { transportConformance } from './transport/conformance/conformance.js';
 export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';
 export { type MessagePipe, secureTransport } from './transport/pipe/secure-transport.js';

@@ -14,6 +14,6 @@ async function helps(...words: string[]): Promise<[command: string, help: string
 
 it('every command takes --json', async () => {
   const all = await helps();
-  expect(all.map(([command]) => command)).toEqual(expect.arrayContaining(['attack', 'log verify']));
+  expect(all.map(([command]) => command)).toEqual(expect.arrayContaining(['simulate', 'log verify']));
   expect(all.filter(([, help]) => !/^ +--json /m.test(help)).map(([command]) => command)).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { Folder } from './folder.js';
 import { writeConsortium } from './small-consortium.js';
 
 /** The commands that always run the simulator or one of its adversaries. */
-const SIMULATING = ['simulate', 'sweep', 'decide', 'compare', 'attack', 'match'];
+const SIMULATING = ['simulate', 'sweep', 'decide', 'compare', 'match'];
 
 const folder = new Folder();
 beforeAll(build);

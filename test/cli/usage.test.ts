@@ -30,7 +30,6 @@ describe('help', () => {
     [['node', 'init']],
     [['reveal']],
     [['log', 'compact']],
-    [['attack']],
     [['playground']],
     [['breaks']],
     [['breaks', 'resolve']],

@@ -21,7 +21,6 @@ const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/sources/duckdb': ['openDuckdb'],
   'concordat/sources/postgres': ['openPostgres'],
   'concordat/sqlite': ['SqliteStore'],
-  'concordat/libp2p': ['libp2pTransport'],
   'concordat/temporal': ['runEpoch'],
   'concordat/zk': ['openProver'],
   'concordat/sim': ['simulate', 'defineAdversary'],

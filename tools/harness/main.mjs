@@ -26,6 +26,7 @@ function readOptions() {
       ]),
     });
     if (!RUNS.includes(run) || more.length > 0) throw new Error('name exactly one run');
+    if ((values.transport ?? 'tls') !== 'tls') throw new Error('--transport must be tls');
     for (const name of NUMBERS.filter((each) => each in values)) {
       values[name] = Number(values[name]);
       if (!(values[name] >= 0)) throw new Error(`--${name} must be a non-negative number`);
@@ -33,7 +34,7 @@ function readOptions() {
     return { run, transport: 'tls', seed: 1, delta: 1000, patience: 300, ...values };
   } catch (error) {
     console.error(`harness: ${error.message}
-usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls|libp2p] [--namespaces] [--keep]
+usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls] [--namespaces] [--keep]
        [--seed N] [--scenario JSON] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]`);
     process.exit(2);
   }

@@ -6,6 +6,8 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
 const MAIN = resolve(import.meta.dirname, '../../dist/cli/main.js');
+const RUN = resolve(import.meta.dirname, '../run.mjs');
+const ATTACKER = resolve(import.meta.dirname, 'attacker/main.ts');
 const PROBE = new URL('./probe.mjs', import.meta.url).href;
 /** The size in bytes of a disk that a run may fill. */
 export const DISK_BYTES = 1 << 26;
@@ -30,14 +32,14 @@ export class NodeProcess {
 
   /**
    * @param place the bank's host and ports, and the addresses at which it reaches its peers
-   * @param attackArgs the arguments of `concordat attack`, or undefined for an honest bank
+   * @param attack the settings of attacker/main.ts, or undefined for an honest bank
    */
-  constructor(testbed, index, place, attackArgs) {
+  constructor(testbed, index, place, attack) {
     this.testbed = testbed;
     this.index = index;
     this.id = `bank-${index}`;
     this.place = place;
-    this.attackArgs = attackArgs;
+    this.attack = attack;
     this.folder = join(testbed.root, this.id);
     this.store = join(this.folder, 'disk/state/from-0');
   }
@@ -45,8 +47,8 @@ export class NodeProcess {
   start() {
     clearTimeout(this.#restart);
     const log = existsSync(join(this.store, 'log')) ? [] : ['--log', this.starts === 0 ? 'new' : 'lost'];
-    const argv = this.attackArgs
-      ? [MAIN, 'attack', ...this.attackArgs]
+    const argv = this.attack
+      ? [RUN, ATTACKER, JSON.stringify(this.attack)]
       : ['--expose-gc', '--import', PROBE, MAIN, 'node', ...log];
     const [command, ...args] = [...this.testbed.network.at(this.index), process.execPath, ...argv];
     const child = spawn(command, args, {

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
-import { loadTransport } from '../../dist/node/service/connected-bank.js';
+import { tlsTransport } from '../../dist/node/transport/tls.js';
 import { drawKeys } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';
@@ -210,11 +210,11 @@ export async function oprf(testbed, options) {
   await testbed.stopAndVerify();
 }
 
-/** The transport's overhead per write, in bytes: a TLS 1.3 record, or a Noise message and a yamux header. */
-const WRITE_OVERHEAD = { tls: 22, libp2p: 30 };
+/** The overhead of a TLS 1.3 record, in bytes, which each write costs. */
+const WRITE_OVERHEAD = 22;
 
 /** Sums the traffic of all nodes between two snapshots, by purpose. */
-function trafficBetween(before, after, overhead) {
+function trafficBetween(before, after) {
   const rows = {};
   for (const [i, { written }] of after.usage.entries())
     for (const [what, amounts] of Object.entries(written)) {
@@ -224,7 +224,7 @@ function trafficBetween(before, after, overhead) {
     }
   let rest = after.tcp - before.tcp;
   for (const row of Object.values(rows)) {
-    row.total = row.bytes + row.frames + overhead * row.writes;
+    row.total = row.bytes + row.frames + WRITE_OVERHEAD * row.writes;
     rest -= row.total;
   }
   return { ...rows, unexplained: { total: rest } };
@@ -258,7 +258,7 @@ export async function wire(testbed, options) {
     real.push([
       datasets,
       Math.max(...times('epoch sealed')) - Math.min(...times('epoch begun')),
-      trafficBetween(before, after, WRITE_OVERHEAD[options.transport]),
+      trafficBetween(before, after),
       after.tcp - before.tcp,
       after.cpu - before.cpu,
     ]);
@@ -317,7 +317,7 @@ export async function intruders(testbed, options) {
       .resume();
   const { secrets, publicKeys } = drawKeys(suite.bls, random);
   const { consortiumId, size, banks } = manifest;
-  const stranger = (await loadTransport(options.transport))({
+  const stranger = tlsTransport({
     listen: '127.0.0.1:0',
     peers: { 'bank-1': `${members[1].place.host}:${members[1].place.port}` },
   }).links({

@@ -81,14 +81,11 @@ export class Testbed {
         this,
         index,
         place,
-        attacker && [
-          ...attacker.strategies,
-          `--staging=${manifest.consortiumId}`,
-          `--seed=${seed}`,
-          `--trigger=${JSON.stringify(attacker.trigger)}`,
-          '--accomplices',
-          ...byzantine.map(({ bank }) => ids[bank]),
-        ],
+        attacker && {
+          ...attacker,
+          seed,
+          accomplices: byzantine.map(({ bank }) => bank).sort((a, b) => a - b),
+        },
       );
       const write = (name, text) => writeFileSync(join(member.folder, name), text, { mode: 0o600 });
       const disk = join(member.folder, 'disk');
@@ -130,7 +127,7 @@ export class Testbed {
       this.members.push(member);
       member.start();
     }
-    this.honest = this.members.filter(({ attackArgs }) => !attackArgs);
+    this.honest = this.members.filter(({ attack }) => !attack);
     await this.until('all links', () =>
       this.honest.every(
         (member) =>
@@ -204,7 +201,7 @@ export class Testbed {
       schema: { fields },
       datasets,
     } = generated;
-    for (const { folder, index, attackArgs } of this.members) {
+    for (const { folder, index, attack } of this.members) {
       const rows = datasets[index].entries.map(({ values }) =>
         fields.map((field, i) => formatValue(field, values[i])),
       );
@@ -212,7 +209,7 @@ export class Testbed {
       // The file is renamed into place, because a bank may already be reading and half a file is a valid
       // table.
       writeFileSync(join(folder, 'export'), lines.join(''));
-      renameSync(join(folder, 'export'), join(folder, attackArgs ? 'records.csv' : `records-${epoch}.csv`));
+      renameSync(join(folder, 'export'), join(folder, attack ? 'records.csv' : `records-${epoch}.csv`));
     }
     await onExported?.();
     let again = 0;
@@ -243,7 +240,7 @@ export class Testbed {
   async stopAndVerify(maySkip = false) {
     await this.waitForCatchUp();
     const { manifest } = this.consortium;
-    const attackers = this.members.filter(({ attackArgs }) => attackArgs);
+    const attackers = this.members.filter(({ attack }) => attack);
     if (attackers.length > 0) await sleep(2 * this.options.delta);
     for (const group of [attackers, this.honest])
       await Promise.all(

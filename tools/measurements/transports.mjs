@@ -3,10 +3,14 @@
 // Run after `npm run build`: node tools/measurements/transports.mjs [host:port of a NATS server]
 import { subscribe } from 'node:diagnostics_channel';
 import { EventEmitter, once } from 'node:events';
+import { resolve } from 'node:path';
 import { connect } from '@nats-io/transport-node';
 import { secureTransport, tlsTransport } from '../../dist/node/index.js';
-import { testBanks } from '../../dist/node/transport/conformance/test-banks.js';
+import { importTypeScript } from '../import-typescript.mjs';
 
+const { testBanks } = await importTypeScript(
+  resolve(import.meta.dirname, '../../test/node/transport/conformance/test-banks.ts'),
+);
 const { manifest, secrets } = await testBanks();
 const sockets = [];
 subscribe('net.server.socket', ({ socket }) => sockets.push(socket));

@@ -52,7 +52,7 @@ export interface BankConfig {
    */
   successors?: string;
   /** The transport, by default `tls`. With `custom`, the program must pass its own to {@link openBank}. */
-  transport?: 'tls' | 'libp2p' | 'custom';
+  transport?: 'tls' | 'custom';
   /** The `host:port` to listen on. A built-in transport requires it. */
   listen?: string;
   /** The `host:port` of each bank, by name. A built-in transport requires it. This bank may be included. */

@@ -101,7 +101,7 @@ export const configSchema = strictSection({
   unmaskedBreaks: v.optional(flag, false),
   maxSurplusRows: v.optional(integerIn(0)),
   successors: v.optional(text, 'successors'),
-  transport: v.optional(oneOf(['tls', 'libp2p', 'custom']), 'tls'),
+  transport: v.optional(oneOf(['tls', 'custom']), 'tls'),
   listen: v.optional(address),
   peers: v.optional(v.record(text, address, 'must be an object of addresses by bank'), {}),
   data: v.optional(

@@ -8,25 +8,17 @@ import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
-import { usageError } from '../../system/errors.js';
 import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
 import { Node } from '../host/node.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
-import { libp2pTransport, loadLibp2p } from '../libp2p/transport.js';
 import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
 import { isMatching } from '../matching/terms.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { tlsTransport } from '../transport/tls.js';
-import {
-  LINK_REFUSALS,
-  type LinkEvent,
-  type PeerTransport,
-  type TcpOptions,
-  type TcpTransport,
-} from '../transport/types.js';
+import { LINK_REFUSALS, type LinkEvent, type PeerTransport } from '../transport/types.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, storeFolder } from './config.js';
 import { errorFields } from './logger.js';
@@ -44,30 +36,17 @@ import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './
 const MAX_LOGGED_FLAPS = 8;
 
 /**
- * Loads the factory for a built-in kind of transport.
- * @throws `LINK_PACKAGES` if the packages of libp2p are missing; `USAGE_INVALID` if the kind is `custom`
- */
-export async function loadTransport(
-  kind: NodeConfig['transport'],
-): Promise<(options: TcpOptions) => TcpTransport> {
-  if (kind === 'custom') usageError('is custom, so a program must pass its own transport to openBank');
-  if (kind === 'tls') return tlsTransport;
-  await loadLibp2p();
-  return libp2pTransport;
-}
-
-/**
  * Returns the function that creates a session's links, over the caller's transport if there is one, and
  * otherwise over the one that the settings describe.
  */
-async function linkFactoryOf(
+function linkFactoryOf(
   { transport }: NodeSetup,
   config: NodeConfig,
   onEvent: (event: LinkEvent) => void,
-): Promise<LinksFor> {
+): LinksFor {
   const { bank, listen } = config;
   if (transport) return (membership) => transport.links({ ...membership, bank, onEvent });
-  const tcp = (await loadTransport(config.transport))({ listen: listen!, peers: config.peers });
+  const tcp = tlsTransport({ listen: listen!, peers: config.peers });
   return (membership, peers) => {
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
     return tcp.links({ ...membership, bank, onEvent });
@@ -90,7 +69,7 @@ export async function openConnectedBank(
   const { config, monitor } = dependencies;
   const { bank, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
-  const linksFor = await linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
+  const linksFor = linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
   const collectors: SealSignatureCollector[] = [];
   let periods: NodePeriods | null = null;
   const secrets = await setup.keyring.secretsOf(session.consortium);

@@ -33,7 +33,7 @@ import {
   readConfig,
   storeFolder,
 } from './config.js';
-import { hasJoinedEpoch, loadTransport } from './connected-bank.js';
+import { hasJoinedEpoch } from './connected-bank.js';
 import { type BadRowHandler, readRecords } from './data-source.js';
 import { Keyring } from './keyring.js';
 import {
@@ -94,7 +94,7 @@ export async function inspectNode(
     first && successors
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
-  await checkTransport(checked, consortium, options);
+  checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   checkRecords(checked, consortium, options);
   const keyring =
@@ -190,15 +190,17 @@ function checkRecords(
  * Checks a built-in transport and its addresses. Addresses of banks outside the manifest are allowed: those
  * banks may be about to join, or have left.
  */
-async function checkTransport(
+function checkTransport(
   checked: CheckedConfig,
   consortium: ConsortiumConfiguration | undefined,
   options: InspectOptions,
-): Promise<void> {
+): void {
   const { transport, bank, peers } = checked.valid;
   if (options.transport || (transport === 'custom' && options.embedded)) return;
-  if (transport) await checked.check('transport', () => loadTransport(transport));
-  if (transport === 'custom') return;
+  if (transport === 'custom') {
+    checked.report('transport', 'is custom, so a program must pass its own transport to openBank');
+    return;
+  }
   if (isAbsent(checked, 'listen')) checked.report('listen', 'is missing');
   if (!consortium || !peers) return;
   const ids = consortium.manifest.banks.map(({ id }) => id);

@@ -13,9 +13,7 @@ export type LinkError =
   /** The secrets or the signer do not belong to this bank under this manifest. */
   | { readonly code: 'LINK_IDENTITY'; readonly bank: string }
   /** The transport was already started or stopped, or its manifest already runs on this port. */
-  | { readonly code: 'LINK_STARTED' }
-  /** Optional packages are missing. `install` is the command that installs them. */
-  | { readonly code: 'LINK_PACKAGES'; readonly install: string };
+  | { readonly code: 'LINK_STARTED' };
 
 export const linkError = (detail: LinkError, message: string, cause?: unknown) =>
   new ConcordatError<LinkError>(detail, message, { cause });

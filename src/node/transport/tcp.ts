@@ -1,7 +1,6 @@
-/** The parts that the transports over TCP share: addresses, and the table of peers. */
+/** The parts of `tlsTransport` that do not depend on TLS: addresses, and the table of peers. */
 
 import { isIPv6 } from 'node:net';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Accept, Caller, ConnectionProvider } from './connection-provider.js';
 import { linkLimits } from './limits.js';
 import { badOption, linkError } from './link-error.js';
@@ -43,19 +42,17 @@ export type OpenTcp = (listen: Address, accept: Accept) => Promise<ConnectionPro
 
 /**
  * Creates a transport over a provider of TCP connections. Nothing is opened before its links start.
- * @param kind the provider's name in endorsements
  * @throws `LINK_OPTION`
  */
-export function tcpTransport(kind: string, open: OpenTcp, options: TcpOptions): TcpTransport {
+export function tcpTransport(open: OpenTcp, options: TcpOptions): TcpTransport {
   const listen = parseAddress(options.listen, 'listen', 0);
   let addresses = parsePeers(options.peers);
   const port = new SharedPort({
-    kind,
+    kind: 'tls',
     limits: linkLimits(options.limits),
     addressOf: (bank) => addresses.get(bank) ?? null,
     open: (accept) =>
       open(listen, accept).catch((cause) => {
-        if (isConcordatError(cause)) throw cause;
         const address = formatAddress(listen);
         const hint = String(cause).includes('EADDRINUSE') ? '; is a second copy of this bank running?' : '';
         throw linkError(

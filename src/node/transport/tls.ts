@@ -24,7 +24,7 @@ import type { TcpOptions, TcpTransport } from './types.js';
  * @stable
  */
 export function tlsTransport(options: TcpOptions): TcpTransport {
-  return tcpTransport('tls', openTls, options);
+  return tcpTransport(openTls, options);
 }
 
 /** Opens a TCP port for TLS connections. */

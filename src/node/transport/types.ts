@@ -4,7 +4,7 @@ import type { Transport } from '../host/transport.js';
 import type { LinkLimits } from './limits.js';
 
 /**
- * A bank's way of reaching the other banks, as `tlsTransport`, `libp2pTransport` and `secureTransport` return
+ * A bank's way of reaching the other banks, as `tlsTransport` and `secureTransport` return
  * it. It is a factory, because a bank needs new links for each manifest. `openBank`, `openReplica` and
  * `openDecisions` take it as `transport`.
  * @category Transports

@@ -9,7 +9,6 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { methodsOf } from '../../../src/protocol/signing/counting-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
-import { createTrackedAdversary } from '../../../src/sim/adversaries/tracking.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { violationOf } from '../campaign.js';
@@ -21,6 +20,7 @@ import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
 import { honestOf, type Scenario } from './scenario.js';
+import { createTrackedAdversary } from './tracking.js';
 
 /** The result of one scenario. */
 export interface EpochVerdict {

@@ -6,12 +6,7 @@ import {
   type Membership,
   type PeerTransport,
   tlsTransport,
-  transportConformance,
 } from '../../../src/node/index.js';
-import { libp2pTransport } from '../../../src/node/libp2p/index.js';
-import { Harness } from '../../../src/node/transport/conformance/harness.js';
-import type { CreateTcp } from '../../../src/node/transport/conformance/tcp-network.js';
-import { testBanks } from '../../../src/node/transport/conformance/test-banks.js';
 import type { SecureStream } from '../../../src/node/transport/connection-provider.js';
 import {
   callerAt,
@@ -20,12 +15,13 @@ import {
   parseAddress,
   tcpTransport,
 } from '../../../src/node/transport/tcp.js';
+import { transportConformance } from './conformance/conformance.js';
+import { Harness } from './conformance/harness.js';
+import type { CreateTcp } from './conformance/tcp-network.js';
+import { testBanks } from './conformance/test-banks.js';
 
-describe.each([
-  ['TLS', tlsTransport],
-  ['libp2p', libp2pTransport],
-])('over %s', (_, create) => {
-  for (const { name, run } of transportConformance({ tcp: create })) it(name, run);
+describe('over TLS', () => {
+  for (const { name, run } of transportConformance({ tcp: tlsTransport })) it(name, run);
 });
 
 const ignoring =
@@ -104,7 +100,7 @@ describe('the suite fails a transport that', () => {
     ['lets a stranger in', credulous, "stranger's key", 'a stranger got in'],
     [
       'does not encrypt',
-      (options) => tcpTransport('plain', unencrypted, options),
+      (options) => tcpTransport(unencrypted, options),
       'neither reads',
       'the network read it',
     ],

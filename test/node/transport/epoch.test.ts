@@ -3,14 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Node } from '../../../src/node/host/node.js';
-import { libp2pTransport } from '../../../src/node/libp2p/index.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
-it.each([
-  ['TLS', tlsTransport],
-  ['libp2p', libp2pTransport],
-])('four banks seal the same over %s', async (_, create) => {
+it('four banks seal the same over TLS', async () => {
   const { manifest, secrets, suite, datasets } = await consortium(4, 1);
   const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
   const nodes: Node[] = [];
@@ -21,7 +17,7 @@ it.each([
   const peers: Record<string, string> = {};
   for (const [i, { id: bank }] of manifest.banks.entries()) {
     const own = { manifest, bank, suite, secrets: secrets[i]!, directory: join(folder, bank) };
-    const transport = create({ listen: '127.0.0.1:0', peers, limits: { lingerMs: 1 } }).links({
+    const transport = tlsTransport({ listen: '127.0.0.1:0', peers, limits: { lingerMs: 1 } }).links({
       manifest,
       bank,
       identity: own.secrets,

@@ -1,35 +1,23 @@
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { connect } from 'node:tls';
 import { describe, expect, it, vi } from 'vitest';
-import { libp2pTransport } from '../../../src/node/libp2p/index.js';
-import { openLibp2p } from '../../../src/node/libp2p/provider.js';
 import { generateCertificate } from '../../../src/node/transport/certificate.js';
-import {
-  type BankOptions,
-  type Endpoint,
-  Harness,
-  upTo,
-} from '../../../src/node/transport/conformance/harness.js';
 import { FrameReader, frameHeader } from '../../../src/node/transport/frames.js';
 import { helloFrame } from '../../../src/node/transport/link.js';
 import { parseAddress } from '../../../src/node/transport/tcp.js';
 import { openTls, tlsTransport } from '../../../src/node/transport/tls.js';
 import type { LinkRefusal } from '../../../src/node/transport/types.js';
+import { type BankOptions, type Endpoint, Harness, upTo } from './conformance/harness.js';
 
 const message = (text: string) => Buffer.concat([frameHeader('message', text.length), Buffer.from(text)]);
 
-describe.each([
-  ['tls', tlsTransport, openTls],
-  ['libp2p', libp2pTransport, openLibp2p],
-])('after a true handshake of %s', (kind, create, open) => {
+describe('after a true handshake', () => {
   /** Writes frames by hand. */
   async function rogue(harness: Harness, to: Endpoint) {
-    const provider = await open({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
+    const provider = await openTls({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
     harness.cleanups.push(() => provider.close());
     const greet = async ({
       signer = harness.signer('a', 0),
-      transport = kind,
+      transport = 'tls',
       key = provider.key,
       run = 0,
     } = {}) =>
@@ -65,7 +53,7 @@ describe.each([
   }
 
   it('nobody gets a byte in or out without an endorsement of this very key', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call, refused } = await rogue(harness, b);
       expect(await refused('stranger', await greet({ key: generateCertificate().publicKey }))).toBe(0);
@@ -81,7 +69,7 @@ describe.each([
     }));
 
   it('a bank that restarts behind a half-open link is told as up again; one that only calls again is not', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call } = await rogue(harness, b);
       const ups: number[] = [];
@@ -94,7 +82,7 @@ describe.each([
     }));
 
   it('a second copy of a bank is named at both ends, and the first copy keeps the link', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const first = await harness.bank('a', { peers: { b: b.address } });
       await harness.until('the first copy is linked', () => b.peer('a').state === 'up');
@@ -108,7 +96,7 @@ describe.each([
     }));
 
   it('a bank that restarts is not taken for a second copy', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       for (const run of upTo(3)) {
         const a = await harness.bank('a', { peers: { b: b.address } });
@@ -120,7 +108,7 @@ describe.each([
     }));
 
   it('a bank that breaks the rules of frames is cut off', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call, refused } = await rogue(harness, b);
       const hello = await greet();
@@ -137,7 +125,7 @@ describe.each([
     }));
 
   it('a bank that sends one byte a second is named, while one that is idle keeps its link', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b', { limits: { silenceMs: 1200 } });
       await harness.bank('c', { peers: { b: b.address } });
       await harness.until('c is up', () => b.peer('c').state === 'up');
@@ -151,7 +139,7 @@ describe.each([
     }));
 
   it('a bank that never reads is written no more than the buffers below take', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const { a, relay } = await harness.pair();
       relay.freeze();
       const bytes = new Uint8Array(1 << 20);
@@ -162,7 +150,7 @@ describe.each([
     }));
 
   it('each mistake in the options has a name', () =>
-    Harness.run({ tcp: create }, async (harness) => {
+    Harness.run({ tcp: tlsTransport }, async (harness) => {
       const mistakes: [BankOptions, object][] = [
         [{ listen: (await harness.bank('b')).address }, { code: 'LINK_LISTEN' }],
         [{ identity: harness.banks.secrets('b') }, { code: 'LINK_IDENTITY' }],
@@ -228,28 +216,4 @@ it('a renewal carries a link past the first expiry, and banks with their own key
       await harness.until('a hello has come', () => b.peer('a').received.framedBytes > before + 150);
     }
     expect(a.peer('b')).toMatchObject({ state: 'up', connects: 1 });
-  }));
-
-it('libp2p is given few bytes of an unknown end, whether it calls or answers', () =>
-  Harness.run({ tcp: libp2pTransport }, async (harness) => {
-    // A true beginning of Noise, whose message would be waited for.
-    const opening = Buffer.concat([
-      Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n'),
-      Uint8Array.of(32, 0),
-      Buffer.alloc(4000),
-    ]);
-    const server = createServer((socket) =>
-      socket
-        .on('error', () => {})
-        .resume()
-        .write(opening),
-    );
-    harness.cleanups.push(() => server.close());
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const a = await harness.bank('a', {
-      peers: { b: `127.0.0.1:${(server.address() as AddressInfo).port}` },
-    });
-    harness.socket(a).write(opening);
-    await harness.expectRefusals(a, 'handshake');
-    await harness.expectRefusals(a, 'unreachable');
   }));

@@ -1,5 +1,5 @@
 import { describe, it } from 'vitest';
-import { transportConformance } from '../../../../src/node/transport/conformance/conformance.js';
+import { transportConformance } from '../conformance/conformance.js';
 import { type Behaviour, Broker, meddling, unreliable } from './broker.js';
 
 describe.each<[string, Behaviour, number?]>([

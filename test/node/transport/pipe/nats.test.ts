@@ -5,11 +5,11 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect } from '@nats-io/transport-node';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { transportConformance } from '../../../../src/node/transport/conformance/conformance.js';
 import type { MessagePipe } from '../../../../src/node/transport/pipe/secure-transport.js';
 import { build, ROOT } from '../../../cli/built.js';
 import { Folder } from '../../../cli/folder.js';
 import { reservePort } from '../../../ports.js';
+import { transportConformance } from '../conformance/conformance.js';
 
 /** If the variable names the server, a missing server fails the tests instead of skipping them. */
 const NATS_SERVER =

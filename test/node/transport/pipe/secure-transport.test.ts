@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type TestBankName, testBanks } from '../../../../src/node/transport/conformance/test-banks.js';
 import type { LinkLimits } from '../../../../src/node/transport/limits.js';
 import {
   decodePacket,
@@ -12,6 +11,7 @@ import {
 import type { Piece } from '../../../../src/node/transport/pipe/piece-stream.js';
 import { type MessagePipe, secureTransport } from '../../../../src/node/transport/pipe/secure-transport.js';
 import type { LinkEvent } from '../../../../src/node/transport/types.js';
+import { type TestBankName, testBanks } from '../conformance/test-banks.js';
 import { type Behaviour, Broker, honest, type Message } from './broker.js';
 
 const { manifest, successor, secrets } = await testBanks();

@@ -1,5 +1,5 @@
 import { ok, strictEqual } from 'node:assert';
-import type { Manifest } from '../../../protocol/config/manifest.js';
+import type { Manifest } from '../../../../src/protocol/config/manifest.js';
 import { type BankOptions, type ConformanceCases, type Harness, upTo } from './harness.js';
 import type { RawSocket } from './network.js';
 

@@ -1,11 +1,10 @@
-import { badOption } from '../link-error.js';
-import type { MessagePipe } from '../pipe/secure-transport.js';
-import type { TcpOptions, TcpTransport } from '../types.js';
+import type { MessagePipe } from '../../../../src/node/transport/pipe/secure-transport.js';
+import type { TcpOptions, TcpTransport } from '../../../../src/node/transport/types.js';
 import { ADMISSION } from './admission.js';
 import { DELIVERY } from './delivery.js';
 import { Harness } from './harness.js';
 
-/** One property of a transport, for any test runner. */
+/** One property of a transport. */
 export interface ConformanceCase {
   /** The property, as a sentence. */
   readonly name: string;
@@ -16,15 +15,13 @@ export interface ConformanceCase {
 }
 
 /**
- * Returns the test cases for the contract of a {@link PeerTransport}, for any test runner. They bring their
+ * Returns the test cases for the contract of a {@link PeerTransport}. They bring their
  * own banks. They cut, freeze and alter connections, pose as a bank, and open 1,000 idle connections. They
  * cannot show that a handshake is sound, or that memory is really bounded as `status` reports.
- * @param subject With `pipe`, the cases test `secureTransport` over your message pipe. The function is called
+ * @param subject With `pipe`, the cases test `secureTransport` over a message pipe. The function is called
  * with a new name of letters, digits and hyphens for each bank, and its pipes must reach each other by these
- * names. With `tcp`, they test a transport of your own on 127.0.0.1.
+ * names. With `tcp`, they test a transport on 127.0.0.1.
  * @param timeoutMs the time for which a case waits for each condition; 30 s by default
- * @category Transports
- * @experimental
  */
 export function transportConformance(
   subject:
@@ -32,7 +29,6 @@ export function transportConformance(
     | { readonly tcp: (options: TcpOptions) => TcpTransport | Promise<TcpTransport> },
   timeoutMs?: number,
 ): readonly ConformanceCase[] {
-  if (!('pipe' in subject || 'tcp' in subject)) throw badOption('subject', 'must be { pipe } or { tcp }');
   return Object.entries({ ...DELIVERY, ...ADMISSION }).map(([name, body]) => ({
     name,
     run: () => Harness.run(subject, body, timeoutMs),

@@ -1,4 +1,4 @@
-import type { TcpOptions, TcpTransport } from '../types.js';
+import type { TcpOptions, TcpTransport } from '../../../../src/node/transport/types.js';
 
 /** A transport under test. One that does not listen on a port has an address from its network instead. */
 export interface TestTransport extends TcpTransport {

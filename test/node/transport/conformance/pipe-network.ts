@@ -5,10 +5,16 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { toHex } from '../../../crypto/encoding/bytes.js';
-import { decodePacket, encodePacket, ID_BYTES, NONCE_BYTES, type Packet } from '../pipe/packets.js';
-import { type MessagePipe, secureTransport } from '../pipe/secure-transport.js';
-import type { TcpOptions } from '../types.js';
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import {
+  decodePacket,
+  encodePacket,
+  ID_BYTES,
+  NONCE_BYTES,
+  type Packet,
+} from '../../../../src/node/transport/pipe/packets.js';
+import { type MessagePipe, secureTransport } from '../../../../src/node/transport/pipe/secure-transport.js';
+import type { TcpOptions } from '../../../../src/node/transport/types.js';
 import type { RawSocket, Relay, TestNetwork, TestTransport } from './network.js';
 
 /** Returns the pipe that receives the messages for a name, and sends to other such names. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { parseAddress } from '../tcp.js';
-import type { TcpOptions, TcpTransport } from '../types.js';
+import { parseAddress } from '../../../../src/node/transport/tcp.js';
+import type { TcpOptions, TcpTransport } from '../../../../src/node/transport/types.js';
 import type { Relay, TestNetwork } from './network.js';
 
 export type CreateTcp = (options: TcpOptions) => TcpTransport | Promise<TcpTransport>;

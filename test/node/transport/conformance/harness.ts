@@ -1,9 +1,16 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { identity } from '../../../crypto/keys/identity.js';
-import type { LinkLimits } from '../limits.js';
-import { endorseLink } from '../link-endorsement.js';
-import type { LinkEvent, LinkRefusal, Membership, PeerStatus, PeerTransport, TcpOptions } from '../types.js';
+import { identity } from '../../../../src/crypto/keys/identity.js';
+import type { LinkLimits } from '../../../../src/node/transport/limits.js';
+import { endorseLink } from '../../../../src/node/transport/link-endorsement.js';
+import type {
+  LinkEvent,
+  LinkRefusal,
+  Membership,
+  PeerStatus,
+  PeerTransport,
+  TcpOptions,
+} from '../../../../src/node/transport/types.js';
 import type { RawSocket, Relay, TestNetwork, TestTransport } from './network.js';
 import { type CreatePipe, PipeNetwork } from './pipe-network.js';
 import { type CreateTcp, tcpNetwork } from './tcp-network.js';

@@ -1,37 +1,41 @@
-// Runs one of the simulator's Byzantine banks against real nodes, for `concordat attack`. It lives in `cli`
-// because no other layer may import both the simulator and the node.
+// Runs one of the simulator's Byzantine banks against real nodes.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
-import { decode, encode } from '../crypto/encoding/encoding.js';
-import { unlessRefused } from '../crypto/encoding/error.js';
-import type { BankSecrets } from '../crypto/keys/keys.js';
-import { reconcileOutcome } from '../data/outcome/outcome.js';
-import type { Dataset } from '../data/records/dataset.js';
-import { type Channel, decodeFrame, encodeFrame } from '../node/host/channels.js';
-import { nodeClock, Timers } from '../node/host/clock.js';
-import { readRecords } from '../node/service/data-source.js';
-import type { NodeSetup } from '../node/service/types.js';
-import type { PeerTransport, TcpOptions, TransportFactory } from '../node/transport/types.js';
-import { Bank } from '../protocol/bank.js';
-import { decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from '../protocol/barrier/status.js';
-import type { ChainState } from '../protocol/config/chain.js';
-import type { Manifest } from '../protocol/config/manifest.js';
-import { type Evidence, evidenceName } from '../protocol/evidence/format.js';
-import { type DryRunProver, ProofHost } from '../protocol/local/proof-host.js';
-import { Random } from '../protocol/local/random.js';
-import type { Seal } from '../protocol/seal/seal.js';
-import { extendChain, sealedEpochCodec } from '../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../protocol/signing/suite.js';
-import { selectCheckpoint } from '../protocol/sync/checkpoints.js';
-import { messageCodec } from '../protocol/wire/message-codec.js';
-import type { CheckpointOffer, Message } from '../protocol/wire/messages.js';
-import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
-import { type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
-import { BankNode } from '../sim/hosts/bank-node.js';
-import { EquivocationChecker } from '../sim/invariants/equivocation.js';
-import { createMessageReader } from '../sim/network/message-reader.js';
-import type { NodeEffects } from '../sim/network/world.js';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { type Channel, decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
+import { nodeClock, Timers } from '../../../src/node/host/clock.js';
+import { readRecords } from '../../../src/node/service/data-source.js';
+import type { NodeSetup } from '../../../src/node/service/types.js';
+import { tlsTransport } from '../../../src/node/transport/tls.js';
+import type { PeerTransport } from '../../../src/node/transport/types.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import {
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+  StatusBoard,
+} from '../../../src/protocol/barrier/status.js';
+import type { ChainState } from '../../../src/protocol/config/chain.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { type Evidence, evidenceName } from '../../../src/protocol/evidence/format.js';
+import { type DryRunProver, ProofHost } from '../../../src/protocol/local/proof-host.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import type { Seal } from '../../../src/protocol/seal/seal.js';
+import { extendChain, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { selectCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
+import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import type { CheckpointOffer, Message } from '../../../src/protocol/wire/messages.js';
+import { INCARNATION_LENGTH } from '../../../src/protocol/wire/statements.js';
+import { type Adversary, createAttackTools } from '../../../src/sim/adversaries/adversary.js';
+import { BankNode } from '../../../src/sim/hosts/bank-node.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import type { NodeEffects } from '../../../src/sim/network/world.js';
 
 /** The settings of an attack. */
 export interface AttackPlan {
@@ -39,10 +43,6 @@ export interface AttackPlan {
   /** The indices of all Byzantine banks, including this one. */
   readonly accomplices: readonly number[];
   readonly seed: number;
-  readonly epochs: number;
-  /** The time that one epoch may take from its start. */
-  readonly patienceMs: number;
-  readonly print: (line: string) => void;
 }
 
 /** An epoch in which the attacker took part, as its verified seal describes it. */
@@ -55,6 +55,8 @@ interface AttackedEpoch {
 }
 
 const POLL_MS = 25;
+/** The time that one epoch may take from its start, in Δ. */
+const PATIENCE_DELTAS = 2000;
 
 /**
  * Drives a simulated Byzantine bank over real links and timers. It joins the epochs that other banks request,
@@ -86,7 +88,6 @@ export class AttackRun {
   constructor(
     private readonly setup: NodeSetup,
     private readonly secrets: BankSecrets,
-    createTransport: (options: TcpOptions) => TransportFactory,
     private readonly plan: AttackPlan,
   ) {
     const { manifest, chain } = setup.consortium;
@@ -100,28 +101,28 @@ export class AttackRun {
     this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.#violations.add(`${guarantee}: ${text}`),
     );
-    this.#links = createTransport({ listen: listen!, peers }).links({
+    this.#links = tlsTransport({ listen: listen!, peers }).links({
       manifest,
       bank,
       identity: secrets,
       onEvent: (event) => {
         if (event.type === 'refused') return;
         this.#announced = '';
-        plan.print(`link ${event.type}: ${event.bank}`);
+        console.log(`link ${event.type}: ${event.bank}`);
       },
     });
   }
 
   /**
-   * Attacks until the planned number of epochs is sealed, an epoch is overdue, or `signal` aborts. Returns
+   * Attacks until an epoch is overdue or `signal` aborts. Returns
    * the findings.
    * @throws errors of the transport and of the reader of records
    */
   async run(signal: AbortSignal) {
-    const { epochs, patienceMs } = this.plan;
+    const patienceMs = PATIENCE_DELTAS * this.#manifest.parameters.delta;
     await this.#links.start((from, bytes) => this.#receive(from, bytes));
     try {
-      for (; !signal.aborted && this.#epochs.length < epochs; await sleep(POLL_MS)) {
+      for (; !signal.aborted; await sleep(POLL_MS)) {
         if (this.#failure) throw this.#failure;
         await this.#poll();
         if (performance.now() - (this.#round?.startedAt ?? Infinity) <= patienceMs) continue;
@@ -135,16 +136,8 @@ export class AttackRun {
     }
     return {
       epochs: this.#epochs,
-      unfinished: this.#round?.epoch ?? null,
       proven: Object.fromEntries(this.#proven),
       violations: [...this.#violations],
-      peers: this.#links.status().peers.map(({ bank, sent, received, connects, dropped }) => ({
-        bank,
-        sent,
-        received,
-        connects,
-        dropped,
-      })),
     };
   }
 
@@ -288,7 +281,7 @@ export class AttackRun {
     const durationMs = Math.round(performance.now() - startedAt);
     const inputs = header.inputs.map((bank) => this.#name(bank));
     this.#epochs.push({ epoch, root: toHex(root), views, inputs, durationMs });
-    this.plan.print(
+    console.log(
       `epoch ${epoch} sealed after ${durationMs} ms; views: ${views}; inputs: ${inputs.join(', ')}`,
     );
   }
@@ -296,7 +289,7 @@ export class AttackRun {
   #onEvidence(evidence: Evidence): void {
     const name = this.#name(evidence.accused);
     const kind = evidenceName(evidence);
-    if (!this.#proven.has(name)) this.plan.print(`proven faulty: ${name} (${kind})`);
+    if (!this.#proven.has(name)) console.log(`proven faulty: ${name} (${kind})`);
     this.#proven.set(name, kind);
     if (!this.plan.accomplices.includes(evidence.accused))
       this.#violations.add(`integrity: ${name} is proven faulty`);

@@ -1,9 +1,9 @@
-import { loadBls } from '../../../crypto/bls/load.js';
-import { BankSecrets, publicKeys } from '../../../crypto/keys/keys.js';
-import { defineSchema } from '../../../data/schema/schema-json.js';
-import { genesisCommitment, Manifest, manifestDigest } from '../../../protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../protocol/config/parameters.js';
-import { defaultSuite } from '../../../protocol/signing/suite.js';
+import { loadBls } from '../../../../src/crypto/bls/load.js';
+import { BankSecrets, publicKeys } from '../../../../src/crypto/keys/keys.js';
+import { defineSchema } from '../../../../src/data/schema/schema-json.js';
+import { genesisCommitment, Manifest, manifestDigest } from '../../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../../src/protocol/config/parameters.js';
+import { defaultSuite } from '../../../../src/protocol/signing/suite.js';
 
 export type TestBankName = 'a' | 'b' | 'c' | 'd' | 'e';
 
