@@ -27,7 +27,7 @@ export type {
   LedgerPromise,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
-export type { Ballot, HostedDecision } from './replication/decision-host.js';
+export type { HostedDecision, VoteOptions } from './replication/decision-host.js';
 export { localTransport } from './replication/local-transports.js';
 export {
   type DecisionsHandle,

@@ -56,7 +56,7 @@ export const totalsCodec: Codec<Totals> = struct<Totals>({
 });
 
 /** The explanation of how one field of one key got its value. */
-export interface Explanation extends FieldDecision {
+export interface ExplainedDecision extends FieldDecision {
   /** The digest of the key, 32 bytes. */
   readonly keyDigest: Uint8Array;
   /** The class that the key had before it was decided. */
@@ -122,7 +122,7 @@ export interface Outcome extends Result {
   /** @internal The decision on each row of the conflict table, from which the breaks are derived. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
   /** @internal The explanations for the fields of settled and disputed keys. Unanimous keys have none. */
-  readonly explanations: readonly Explanation[];
+  readonly explanations: readonly ExplainedDecision[];
 }
 
 /**
@@ -210,7 +210,7 @@ function withExplanations(
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
 ): Outcome {
   let source: ContestedRequest | null = request;
-  let explanations: Explanation[] = [];
+  let explanations: ExplainedDecision[] = [];
   return {
     ...outcome,
     get explanations() {
@@ -266,7 +266,7 @@ function differencesOf(request: ReconcileRequest, decisions: ReadonlyMap<Conflic
 function explanationsOf(
   request: ContestedRequest,
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
-): Explanation[] {
+): ExplainedDecision[] {
   return [...decisions].flatMap(([row, result]) => explain(request, row, result));
 }
 
@@ -283,7 +283,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRul
   return decision ? { type: 'decided', decision } : { type: 'open' };
 }
 
-function explain(request: ContestedRequest, row: ConflictRow, result: RowDecision): Explanation[] {
+function explain(request: ContestedRequest, row: ConflictRow, result: RowDecision): ExplainedDecision[] {
   if (result.type === 'settled') return explainSettled(request, row, result.winner);
   if (result.type !== 'decided') return [];
   const { keyDigest, fields } = result.decision;
@@ -302,7 +302,7 @@ function explain(request: ContestedRequest, row: ConflictRow, result: RowDecisio
  * Explains each field of a settled key. An input supports a field if it has that value, even if it differs in
  * other fields.
  */
-function explainSettled(request: ContestedRequest, row: ConflictRow, winner: Entry): Explanation[] {
+function explainSettled(request: ContestedRequest, row: ConflictRow, winner: Entry): ExplainedDecision[] {
   const { schema, faults, banks } = request;
   const entries = row.column.map((version, input) =>
     version === row.classification.winner ? winner : knownRecord(request, row, input),

@@ -21,7 +21,7 @@ import type { Value } from '../schema/value.js';
 import type { Outcome, Break as OutcomeBreak, OutcomeRow } from './outcome.js';
 
 /** A group of banks that hold the same value or the same record in a break. */
-export interface Side<T> {
+export interface BreakSide<T> {
   /** The names of the banks. */
   readonly banks: readonly string[];
   /**
@@ -58,7 +58,7 @@ export interface BreakAbout<Key, Name, Held, Agreed = Held> {
   /** The names of the banks that are known to differ from what was agreed. */
   readonly dissenters: readonly string[];
   /** All banks whose data is in the result, grouped by what they hold. */
-  readonly sides: readonly Side<Held>[];
+  readonly sides: readonly BreakSide<Held>[];
 }
 
 /**
@@ -75,7 +75,7 @@ export type Break<S extends Schema = Schema> =
   | { [Name in keyof Row<S> & string]: BreakAbout<RowKey<S>, Name, Row<S>[Name]> }[keyof Row<S> & string];
 
 /** The rule and the banks behind one value of a row on which banks differed. */
-export interface ValueExplanation<S extends Schema = Schema> {
+export interface Explanation<S extends Schema = Schema> {
   /** The key fields of the row. */
   readonly key: RowKey<S>;
   /** The name of the field. It is never a key field. */
@@ -105,7 +105,7 @@ export interface ReconciledTable<S extends Schema = Schema> {
   /** The differences between the banks. Those whose key is unknown come last. */
   readonly breaks: Break<S>[];
   /** The explanation of each agreed value in the rows on which banks differed. */
-  readonly explanations: ValueExplanation<S>[];
+  readonly explanations: Explanation<S>[];
 }
 
 type Values = readonly (Value | undefined)[];
@@ -176,8 +176,8 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRows: ReadonlyMap<s
 }
 
 /** Merges the sides whose records have the same value in field `f`. Undisclosed records may differ, so they stay apart. */
-function sidesByValue({ sides, holders }: OutcomeBreak, f: number): Side<Value>[] {
-  const merged: { banks: string[]; holds: Side<Value>['holds']; value?: Value }[] = [];
+function sidesByValue({ sides, holders }: OutcomeBreak, f: number): BreakSide<Value>[] {
+  const merged: { banks: string[]; holds: BreakSide<Value>['holds']; value?: Value }[] = [];
   for (const { banks, holds, entry } of sides) {
     const value = entry?.values[f];
     const same = value !== undefined && merged.find((side) => side.value === value);
@@ -191,7 +191,7 @@ function toExplanations(
   schema: Schema,
   explanations: Outcome['explanations'],
   agreedRows: ReadonlyMap<string, Values>,
-): ValueExplanation[] {
+): Explanation[] {
   const fields = new Map(schema.fields.map((field) => [field.name, field]));
   return explanations
     .filter(({ field }) => !schema.key.includes(field))

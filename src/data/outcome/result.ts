@@ -75,7 +75,7 @@ export interface Result {
 export type StoredRow = BaseRow | OutcomeRow;
 
 /** A key whose row differs between two results. A side is null if that result has no row for the key. */
-export interface RowChange<Row> {
+export interface ResultChange<Row> {
   readonly before: Row | null;
   readonly after: Row | null;
 }
@@ -115,7 +115,7 @@ export function findRow(result: Result, plainKeyDigest: Uint8Array): OutcomeRow 
  * the changes and the lists.
  * @param earlier null for the empty table
  */
-export function* storedChanges(earlier: Result | null, later: Result): Generator<RowChange<StoredRow>> {
+export function* storedChanges(earlier: Result | null, later: Result): Generator<ResultChange<StoredRow>> {
   if (!earlier) {
     for (const after of storedRows(later)) yield { before: null, after };
     return;
@@ -139,12 +139,12 @@ export function* storedChanges(earlier: Result | null, later: Result): Generator
 }
 
 /** Yields the {@link storedChanges} with their values. */
-export function* resultChanges(earlier: Result | null, later: Result): Generator<RowChange<OutcomeRow>> {
+export function* resultChanges(earlier: Result | null, later: Result): Generator<ResultChange<OutcomeRow>> {
   for (const { before, after } of storedChanges(earlier, later))
     yield { before: before && decodeRow(later, before), after: after && decodeRow(later, after) };
 }
 
-function isChange({ before, after }: RowChange<OutcomeRow>): boolean {
+function isChange({ before, after }: ResultChange<OutcomeRow>): boolean {
   return before && after ? before.values.some((value, f) => value !== after.values[f]) : before !== after;
 }
 

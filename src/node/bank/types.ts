@@ -18,7 +18,7 @@ import type { BankConfig } from './bank-config.js';
 import type { PeriodCalls } from './period-types.js';
 
 /** Rows, or a dataset that was built from them. */
-type Records<S extends Schema, R> = ((Iterable<R> | AsyncIterable<R>) & OnlyFields<R, S>) | Dataset<S>;
+type BankRecords<S extends Schema, R> = ((Iterable<R> | AsyncIterable<R>) & OnlyFields<R, S>) | Dataset<S>;
 
 /**
  * The options of {@link openBank}. `S` is the schema, and `R` the type of the rows that `records` returns.
@@ -49,7 +49,9 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * In bilateral matching it is called for each period, and returns at least the rows that it has not returned for an
    * earlier one, never as a `Dataset`. If it fails for `epochs.gatherMs`, the bank sits the period out.
    */
-  readonly records?: ((request: RecordsRequest) => Records<S, R> | PromiseLike<Records<S, R>>) | undefined;
+  readonly records?:
+    | ((request: RecordsRequest) => BankRecords<S, R> | PromiseLike<BankRecords<S, R>>)
+    | undefined;
   /**
    * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
    * run `concordat node`.
@@ -75,7 +77,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
 }
 
 /** The members that the result of every epoch has. */
-interface SealedEpoch {
+interface EpochResultBase {
   /** The number of the epoch. Pass it as `after` to resume with the next one. */
   readonly epoch: number;
   /** The contents of `seal.json`, for `verifySeal`. */
@@ -93,7 +95,7 @@ interface RowChange<S extends Schema> {
 }
 
 /** An epoch whose sealed rows this bank has. */
-interface CompleteEpoch<S extends Schema> extends SealedEpoch, Omit<ReconciledTable<S>, 'rows'> {
+interface CompleteEpoch<S extends Schema> extends EpochResultBase, Omit<ReconciledTable<S>, 'rows'> {
   /**
    * The bank has the rows. The seal was verified, and compared with the root under which the bank stores the rows.
    * The seal does not cover `breaks` and `explanations`, which are this bank's own account.
@@ -123,7 +125,7 @@ interface CompleteEpoch<S extends Schema> extends SealedEpoch, Omit<ReconciledTa
 }
 
 /** An epoch of which this bank has only the seal. */
-interface EpochWithoutRows extends SealedEpoch {
+interface EpochWithoutRows extends EpochResultBase {
   /**
    * `seal-only` if the bank was down, late or without records. `differs` if it computed another result than the
    * sealed one, which indicates a fault.

@@ -17,7 +17,7 @@ import { MAX_BATCH, type OperationInput } from '../../replication/operations/ope
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
-import type { Ballot, DecisionHost, HostedDecision } from '../replication/decision-host.js';
+import type { DecisionHost, HostedDecision, VoteOptions } from '../replication/decision-host.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
 
 /** A decision, with the manifest under which its document verifies. */
@@ -375,7 +375,7 @@ export const decidedEarlier = (
 ): NodeDecision | undefined => earlierDecisions.find(({ result }) => result.terms.id === id);
 
 /** Casts the bank's vote, unless an earlier manifest has decided a question with that id. */
-export async function castVote(access: ReplicationAccess, ballot: Ballot): Promise<HostedDecision> {
+export async function castVote(access: ReplicationAccess, ballot: VoteOptions): Promise<HostedDecision> {
   if (decidedEarlier(access, ballot.id))
     refuse('DECISION_ID_USED', `"${ballot.id}" was decided under an earlier manifest`);
   return access.decisions.vote(ballot);

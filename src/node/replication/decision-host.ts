@@ -61,7 +61,7 @@ export interface DecisionHostOptions
  * @category Replication
  * @experimental
  */
-export interface Ballot {
+export interface VoteOptions {
   /** The id of the question, 1 to 128 bytes. The first vote binds it to its subject for good. */
   readonly id: string;
   /** The text that the banks sign, up to 4,096 bytes. Use a digest for anything longer. */
@@ -100,7 +100,7 @@ export type DecisionHostError =
   | { readonly code: 'DECISION_ID_USED'; readonly id: string }
   /** The bank has already voted in this attempt or a later one, namely `attempt`. */
   | { readonly code: 'DECISION_ALREADY_VOTED'; readonly id: string; readonly attempt: number }
-  /** The bank has lost its log, so it may have voted on this id before. See {@link Ballot.neverVoted}. */
+  /** The bank has lost its log, so it may have voted on this id before. See {@link VoteOptions.neverVoted}. */
   | { readonly code: 'DECISION_VOTES_LOST'; readonly id: string }
   /** The host was closed. */
   | { readonly code: 'DECISIONS_CLOSED' };
@@ -219,7 +219,7 @@ export class DecisionHost {
    * question proposes it to the other banks.
    * @throws {@link DecisionHostError}, `DecisionError`, `LogError`
    */
-  async vote(ballot: Ballot): Promise<HostedDecision> {
+  async vote(ballot: VoteOptions): Promise<HostedDecision> {
     if (this.#failure) throw this.#failure;
     const { id, subject, choice, reason = '' } = ballot;
     const bound = this.#withId(id).filter(({ sender }) => sender === null);

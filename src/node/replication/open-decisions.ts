@@ -2,7 +2,7 @@ import { choiceOption, expectKnownOptions, optionError } from '../../data/option
 import { loadSuite } from '../../protocol/signing/load-suite.js';
 import type { DecisionDocument } from '../../replication/decisions/document.js';
 import type { DecisionRule } from '../../replication/decisions/terms.js';
-import { type Ballot, DecisionHost, type HostedDecision } from './decision-host.js';
+import { DecisionHost, type HostedDecision, type VoteOptions } from './decision-host.js';
 import { linksOf, MEMBER_OPTIONS, type MemberOptions, memberIndex } from './membership.js';
 
 /**
@@ -43,7 +43,7 @@ export interface DecisionsHandle {
    * @throws `DECISION_INVALID`, `DECISION_ID_USED`, `DECISION_ALREADY_VOTED`, `DECISION_VOTES_LOST`,
    * `DECISIONS_CLOSED`
    */
-  vote(ballot: Ballot): Promise<HostedDecision>;
+  vote(ballot: VoteOptions): Promise<HostedDecision>;
   /**
    * Returns the state of a decision, or null for an unknown id. If banks have proposed several subjects under
    * the id, it prefers the certified one, and next the one that this bank has voted on.

@@ -7,9 +7,9 @@
 import { contestedRows, type Outcome } from '../../data/outcome/outcome.js';
 import {
   type Break,
+  type Explanation,
   type ReconciledTable,
   reconciledTable,
-  type ValueExplanation,
 } from '../../data/outcome/reconciled-table.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { withJsonForm } from '../../data/schema/row.js';
@@ -81,7 +81,7 @@ export function readDifferences(
     return {
       isRedacted: isRedacted === true,
       breaks: lines.slice(0, breaks).map(revive) as unknown as Break[],
-      explanations: lines.slice(breaks).map(revive) as unknown as ValueExplanation[],
+      explanations: lines.slice(breaks).map(revive) as unknown as Explanation[],
     };
   } catch (cause) {
     return inputError(file, 'it is truncated or damaged', {}, { cause });

@@ -29,7 +29,7 @@ import type { OwnData, RecordOpenings } from './own-data.js';
 import { dispersalShape } from './slice-check.js';
 import {
   type AvidFragment,
-  type Claims,
+  type ClaimedVersions,
   claimsDigest,
   dispersalContext,
   type SlicesHeader,
@@ -73,7 +73,7 @@ export interface DealtSlices {
   /** The `slicesRoot` of the header, 32 bytes. */
   readonly root: Uint8Array;
   /** The record versions that the header claims to contain, computed from the bank's own records. */
-  readonly claims: Claims;
+  readonly claims: ClaimedVersions;
   /** The contents of each bank's envelope, by bank index. Secret. */
   readonly fragments: readonly AvidFragment[];
 }

@@ -9,7 +9,7 @@ import type { SignedCommitment } from '../proposal/commitment.js';
 import type { Suite } from '../signing/suite.js';
 import {
   type AvidFragmentDigest,
-  type Claims,
+  type ClaimedVersions,
   claimsCount,
   dispersalContext,
   NO_CLAIMS,
@@ -185,7 +185,7 @@ export type SlicesOpening =
 export function openSlices(
   { manifest, commitment, dispersal }: AcceptedSlices,
   slices: readonly Slice[],
-  claims: Claims,
+  claims: ClaimedVersions,
 ): SlicesOpening {
   if (!dispersal) return { verdict: 'opened', entries: [], statistics: null };
   const opening = open(dispersal, slices);

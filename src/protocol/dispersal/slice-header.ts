@@ -53,7 +53,7 @@ export function maxFragment(banks: number): number {
 }
 
 /** The record versions that a dealer claims to hold and must disperse, as the conflict table lists them. */
-export interface Claims {
+export interface ClaimedVersions {
   /** The view's sketch key (32 bytes), under which the items are computed. */
   readonly key: Uint8Array;
   /** The key id and version digest (together 24 bytes) of each version, in row order. */
@@ -193,7 +193,7 @@ export function sliceCodecs(banks: number): {
   return { slice, envelope: struct<Envelope>({ ...fragmentFieldsOf(slice), signature }) };
 }
 
-export const claimsCodec: Codec<Claims> = struct<Claims>({
+export const claimsCodec: Codec<ClaimedVersions> = struct<ClaimedVersions>({
   key: fixed(32, 'key'),
   items: list(fixed(SKETCH_ITEM_LENGTH, 'item'), MAX_CLAIMS, 'items'),
 });

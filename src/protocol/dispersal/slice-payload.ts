@@ -39,7 +39,7 @@ import {
   statisticsWidth,
 } from '../config/payload-size.js';
 import type { Commitment } from '../proposal/commitment.js';
-import type { Claims } from './slice-header.js';
+import type { ClaimedVersions } from './slice-header.js';
 
 /** A record with the data needed to recompute its leaf in the bank's data tree. */
 export interface OpenedRecord {
@@ -175,7 +175,7 @@ export interface OpenedPayload {
 export function checkPayload(
   manifest: Manifest,
   commitment: Commitment,
-  claims: Claims,
+  claims: ClaimedVersions,
   payload: Uint8Array,
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
@@ -203,7 +203,11 @@ export function isRecordOfItem(key: SketchKey, { keyDigest, digest }: Entry, ite
 }
 
 /** Returns whether the payload has exactly the parts that the claims and the statistics mode require. */
-function isComplete({ schema, statistics: mode }: Manifest, { items }: Claims, payload: Payload): boolean {
+function isComplete(
+  { schema, statistics: mode }: Manifest,
+  { items }: ClaimedVersions,
+  payload: Payload,
+): boolean {
   const { records, statistics } = payload;
   const width = mode === 'open' ? statisticsWidth(schema) : undefined;
   return records.length === items.length && statistics?.values.length === width;

@@ -15,7 +15,7 @@ import { TotalsReconstructor } from '../statistics/vss.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import { releaseRequestStatement } from '../wire/statements.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
-import type { Claims } from './slice-header.js';
+import type { ClaimedVersions } from './slice-header.js';
 import { type SlicesHeaderPart, slicesRoot, slicesStatement } from './slice-header.js';
 import { type HeldSlices, headerOf, sliceSize } from './slice-store.js';
 
@@ -55,7 +55,7 @@ export class SliceReconstructor {
   readonly #sum: TotalsReconstructor;
   /** The index of each record in its dealer's payload, by dealer and then by key id (hex). */
   readonly #payloadIndices = new Map<number, ReadonlyMap<string, number>>();
-  readonly #claims = new Map<number, Claims>();
+  readonly #claims = new Map<number, ClaimedVersions>();
   #attempt = 0;
   /**
    * The dealers whose statistics are added up. Empty if proofs are required but the conflict table was too
@@ -253,7 +253,7 @@ export class SliceReconstructor {
     return opening.entries[this.#payloadIndices.get(dealer)!.get(toHex(row.id))!] ?? null;
   }
 
-  #claimsOf(dealer: number): Claims {
+  #claimsOf(dealer: number): ClaimedVersions {
     const known = this.#claims.get(dealer) ?? claimsOf(this.options.read, dealer);
     this.#claims.set(dealer, known);
     return known;

@@ -26,7 +26,7 @@ import type { QuorumCertificate } from '../consensus/certificate.js';
 import { certificateCodec } from '../consensus/certificate.js';
 import {
   anySliceCodec,
-  type Claims,
+  type ClaimedVersions,
   claimsCodec,
   type EnvelopeDigest,
   envelopeDigestCodec,
@@ -77,7 +77,7 @@ export interface BadShares extends DealerProof {
 /** A proof against a dealer that contains everything needed to reconstruct its payload. */
 export interface OpenedProof extends DealerProof {
   /** @internal The record versions that the dealer claims to hold. The header has their digest. */
-  readonly claims: Claims;
+  readonly claims: ClaimedVersions;
   /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
   readonly opened: readonly Slice[];
 }

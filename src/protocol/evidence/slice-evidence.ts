@@ -16,7 +16,7 @@ import {
   openSlices,
 } from '../dispersal/slice-check.js';
 import {
-  type Claims,
+  type ClaimedVersions,
   claimsDigest,
   digestAvidFragment,
   type Envelope,
@@ -58,7 +58,7 @@ export function badShares(
 export function badSlices(
   accepted: AcceptedSlices,
   signature: Uint8Array,
-  claims: Claims,
+  claims: ClaimedVersions,
   slices: readonly Slice[],
 ): BadSlices | FalseAttestation | null {
   const opened = provingSlices(accepted, slices);
@@ -82,7 +82,7 @@ function provingSlices({ manifest, dispersal }: AcceptedSlices, slices: readonly
 
 function faultOf(
   accepted: AcceptedSlices,
-  claims: Claims,
+  claims: ClaimedVersions,
   slices: readonly Slice[],
 ): 'bad-slices' | 'false-attestation' | 'incomplete' | 'none' {
   const { verdict } = openSlices(accepted, slices, claims);

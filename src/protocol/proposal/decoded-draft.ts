@@ -14,7 +14,7 @@ import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/confli
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
-import type { Claims } from '../dispersal/slice-header.js';
+import type { ClaimedVersions } from '../dispersal/slice-header.js';
 import type { SignedCommitment } from './commitment.js';
 import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
 import type { VerifiedNewView } from './new-view.js';
@@ -91,7 +91,7 @@ function baseRowsOf(base: Base, key: SketchKey, { rows }: ConflictTable): Map<Co
  * Returns a dealer's claims: the record versions that it must disperse under a draft, according to its column
  * of the conflict table.
  */
-export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): Claims {
+export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): ClaimedVersions {
   const place = draft.header.inputs.indexOf(dealer);
   const items = dealtBy(table, plan, place).map(({ row, version }) =>
     concatBytes(row.id, row.digests[version - 1]!),

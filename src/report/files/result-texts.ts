@@ -9,7 +9,7 @@ import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutralise } from './formats.js';
 
-type Explanation = ReconcileOutcome['explanations'][number];
+type ExplainedDecision = ReconcileOutcome['explanations'][number];
 
 /** The treatment of cells that a spreadsheet would run as formulas. */
 export interface CellStyle {
@@ -38,7 +38,7 @@ export function* rejectsCsv(
  * Generates `explain.jsonl`: one JSON object for each explanation, sorted by key and field. Values are
  * written as in reconciled.csv.
  */
-export function* explainJsonl(schema: Schema, explanations: readonly Explanation[]): Generator<string> {
+export function* explainJsonl(schema: Schema, explanations: readonly ExplainedDecision[]): Generator<string> {
   const sorted = sortedExplanations(schema, explanations);
   for (const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } of sorted) {
     const declared = schema.fields.find(({ name }) => name === field);
@@ -57,7 +57,10 @@ export interface ContestedField extends Omit<FieldDecision, 'value'> {
 /**
  * Returns the decided fields of disputed keys on which some bank dissented, in the order of explain.jsonl.
  */
-export function contestedFields(schema: Schema, explanations: readonly Explanation[]): ContestedField[] {
+export function contestedFields(
+  schema: Schema,
+  explanations: readonly ExplainedDecision[],
+): ContestedField[] {
   const contested = explanations.filter((each) => each.class === 'disputed' && each.dissenters.length > 0);
   return sortedExplanations(schema, contested).map((each) => {
     const { key, field, value, rule, supporters, dissenters, margin } = each;
@@ -66,7 +69,7 @@ export function contestedFields(schema: Schema, explanations: readonly Explanati
   });
 }
 
-function sortedExplanations(schema: Schema, explanations: readonly Explanation[]): Explanation[] {
+function sortedExplanations(schema: Schema, explanations: readonly ExplainedDecision[]): ExplainedDecision[] {
   const place = new Map(schema.fields.map(({ name }, f) => [name, f]));
   return [...explanations].sort(
     (a, b) => compareKeyText(a.key, b.key) || (place.get(a.field) ?? 0) - (place.get(b.field) ?? 0),

@@ -11,7 +11,7 @@ export const TABLE_FILE = 'reconciled.csv';
 export const CHANGES_FILE = 'changes.csv';
 
 /** The rows that two results have for one key. A side is null if that result has none. */
-interface RowChange {
+interface TableRowChange {
   readonly before: TableRow | null;
   readonly after: TableRow | null;
 }
@@ -50,7 +50,7 @@ export function* reconciledCsv(
  */
 export function* changesCsv(
   schema: Schema,
-  changes: Iterable<RowChange>,
+  changes: Iterable<TableRowChange>,
   style = VERBATIM,
 ): Generator<string> {
   const formatter = new RowFormatter(schema, style);

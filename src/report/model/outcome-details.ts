@@ -4,7 +4,7 @@ import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/advi
 import { discoverTruth } from '../../data/advice/truth-discovery.js';
 import {
   contestedRows,
-  type Explanation,
+  type ExplainedDecision,
   type Outcome,
   type OutcomeRow,
   type ToleratedDifference,
@@ -23,7 +23,7 @@ import type { Timeline } from './report.js';
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 
 /** The explanation of how a value was decided, with the key as text instead of a digest. */
-export interface NamedExplanation extends Omit<Explanation, 'keyDigest'> {
+export interface NamedExplanation extends Omit<ExplainedDecision, 'keyDigest'> {
   /** The key's text. */
   readonly key: string;
 }

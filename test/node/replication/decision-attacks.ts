@@ -4,11 +4,11 @@ import { ok, deepStrictEqual as same } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../../src/node/host/clock.js';
 import {
-  type Ballot,
   DecisionHost,
   type DecisionHostOptions,
   MAX_QUESTIONS,
   ROTATION_MS,
+  type VoteOptions,
 } from '../../../src/node/replication/decision-host.js';
 import { verifyDecision } from '../../../src/replication/decisions/document.js';
 import { raftRule } from '../../../src/replication/decisions/terms.js';
@@ -16,7 +16,7 @@ import { consortium } from '../../protocol/fixtures/network.js';
 import { Disk, systemError } from '../storage/disk.js';
 
 const { manifest, secrets, suite } = await consortium(4, 1);
-const APPROVE: Ballot = { id: 'fee', subject: 'Raise the fee', choice: 'approve' };
+const APPROVE: VoteOptions = { id: 'fee', subject: 'Raise the fee', choice: 'approve' };
 
 /** Returns the code with which a call fails, or `done`. */
 const endOf = (call: Promise<unknown>): Promise<string> =>
