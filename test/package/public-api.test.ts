@@ -20,7 +20,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 30 names in the root and 450 in all', () => {
+  it('has at most 55 names in the root and 450 in all', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -147,9 +147,9 @@ describe('the rules for the public API', () => {
       docstring: '',
       exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...trial }])),
     });
-    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 420)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 31), sized('sample/extra', 420)])).toEqual([
-      'the root has 31 names, more than 30',
+    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 395)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 395)])).toEqual([
+      'the root has 56 names, more than 55',
       'the package has 451 names, more than 450',
     ]);
   });

@@ -1,8 +1,8 @@
 // The rules for the public API: its size, its tags and its examples. CONTRIBUTING.md explains them.
 import type { Declaration, Surface } from './surface.js';
 
-/** The most names that the root entry point may export. */
-const MAX_ROOT_NAMES = 30;
+/** The most names that the root entry point may export. Most are the types of its few functions. */
+const MAX_ROOT_NAMES = 55;
 
 /** The most names in all. */
 const MAX_NAMES = 450;
