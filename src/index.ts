@@ -6,6 +6,8 @@
  * Describe a table, and load a bank's rows into a dataset.
  * @categoryDescription Reconciling
  * Agree on one table, and read its rows and breaks.
+ * @categoryDescription Parts of a schema
+ * Name the parts of a definition or of a schema, to build or inspect one in code.
  * @categoryDescription Custom rules
  * Decide disputed keys with your own functions.
  * @categoryDescription Seals
@@ -15,13 +17,33 @@
  * @module concordat
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { CustomRules, FieldRule, KeyRule } from './data/outcome/host-rules.js';
-export type { Break, ReconciledTable } from './data/outcome/reconciled-table.js';
+export type {
+  CustomRules,
+  Dispute,
+  DisputedField,
+  DisputedKey,
+  FieldRule,
+  KeyRule,
+} from './data/outcome/host-rules.js';
+export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
+export type { Totals, UnopenedVersions } from './data/outcome/outcome.js';
+export type {
+  Break,
+  BreakAbout,
+  BreakSide,
+  Explanation,
+  ReconciledTable,
+} from './data/outcome/reconciled-table.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
+export type { AsyncRowOptions, RowOptions } from './data/records/row-loader.js';
+export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/schema/definition.js';
+export type { Field, FieldCommon, FieldKind, NormaliseStep, ResolveRule } from './data/schema/field.js';
+export type { SchemaPartition } from './data/schema/key-range.js';
 export { partition } from './data/schema/partition.js';
-export type { Row, RowInput } from './data/schema/row.js';
+export type { KeyInput, PartialRow, Row, RowInput, RowKey } from './data/schema/row.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema, parseSchema } from './data/schema/schema-json.js';
+export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
 export { Bank } from './protocol/bank.js';
 export type { ReconcileProgress } from './protocol/local/local-run.js';
 export type { BankRecords } from './protocol/local/options.js';

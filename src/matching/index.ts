@@ -4,10 +4,18 @@
  * @module concordat/matching
  * @categoryDescription Matching rows
  * Match two parties' rows in one process, without keys or a network.
+ * @categoryDescription Matching rules
+ * Write the `matching` section of a schema.
  * @categoryDescription Verifying
  * Check the documents of a period offline, with the manifest alone.
  */
 
+export type { CalendarName } from '../data/schema/matching/calendars.js';
+export type {
+  MatchingDefinition,
+  PassDefinition,
+  ToleranceDefinition,
+} from '../data/schema/matching/definition.js';
 export {
   type Match,
   type MatchResult,
@@ -15,6 +23,7 @@ export {
   match,
   type OursAndTheirs,
 } from './matcher/match.js';
+export type { MatchBreakKind } from './open-items.js';
 export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './period/seal.js';
 export { readyRules } from './ready-rules.js';
 export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './receipt.js';

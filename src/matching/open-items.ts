@@ -41,10 +41,26 @@ export interface ApprovedAction {
 }
 
 /**
- * The kinds of breaks, most urgent first. `with-differences`, `ambiguous` and `unpaired` are findings of the pair's last confirmed
- * result. An `unconfirmed` row has not been in such a result, an `outside` row faces a non-member, and a `changed`
- * row was reconciled with other values than the export now has.
+ * The reason why rows of bilateral matching need attention.
+ *
+ * @category Matching rows
+ * @experimental
  */
+export type MatchBreakKind =
+  /** The row was reconciled with other values than the export now has. */
+  | 'changed'
+  /** The pair's last confirmed result paired the rows, but they differ by more than the rules allow. */
+  | 'with-differences'
+  /** That result found several candidates, and could not choose between them. */
+  | 'ambiguous'
+  /** That result found no partner for the row. */
+  | 'unpaired'
+  /** The row has not been in a confirmed result. */
+  | 'unconfirmed'
+  /** The row faces a party that is not a member of the consortium. */
+  | 'outside';
+
+/** The kinds of breaks, most urgent first. */
 export const BREAK_KINDS = [
   'changed',
   'with-differences',
@@ -52,12 +68,12 @@ export const BREAK_KINDS = [
   'unpaired',
   'unconfirmed',
   'outside',
-] as const;
+] as const satisfies readonly MatchBreakKind[];
 
 /** Rows that need attention. */
 export interface ItemBreak {
   /** The reason why the rows need attention. */
-  readonly kind: (typeof BREAK_KINDS)[number];
+  readonly kind: MatchBreakKind;
   /** The name of the other party. */
   readonly counterparty: string;
   /** This bank's rows, as it booked them. */

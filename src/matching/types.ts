@@ -7,7 +7,12 @@
 
 import type { Value } from '../data/schema/value.js';
 
-/** One of a bank's rows, as the bank has booked it. */
+/**
+ * One of a party's rows for {@link simulateMatching}, as the party has booked it.
+ *
+ * @category Simulating
+ * @experimental
+ */
 export interface BookRow {
   /** The bank's identifier of the row. It is unique among the bank's rows, and never leaves the bank. */
   readonly id: string;
@@ -29,7 +34,13 @@ export interface BothSides<T> {
 }
 
 /** All kinds of match. */
-export const MATCH_KINDS = ['exact', 'within-tolerance', 'with-differences', 'grouped', 'manual'] as const;
+export const MATCH_KINDS = [
+  'exact',
+  'within-tolerance',
+  'with-differences',
+  'grouped',
+  'manual',
+] as const satisfies readonly MatchKind[];
 
 /**
  * The way in which rows were paired. Every kind but `with-differences` reconciles its rows.
@@ -42,7 +53,7 @@ export const MATCH_KINDS = ['exact', 'within-tolerance', 'with-differences', 'gr
  * @category Matching rows
  * @experimental
  */
-export type MatchKind = (typeof MATCH_KINDS)[number];
+export type MatchKind = 'exact' | 'within-tolerance' | 'with-differences' | 'grouped' | 'manual';
 
 /** Rows of the two sides that belong together. Each side has at least one, named by its index in that side's list. */
 export interface IndexedMatch extends BothSides<readonly number[]> {

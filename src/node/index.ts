@@ -14,9 +14,20 @@
 
 export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
-export type { PeriodResult } from './bank/period-types.js';
-export type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './bank/types.js';
+export type { PeriodBreak, PeriodCalls, PeriodMatch, PeriodResult, PeriodRows } from './bank/period-types.js';
+export type {
+  BankHandle,
+  BankStatus,
+  CompleteEpoch,
+  EpochResult,
+  EpochResultBase,
+  EpochWithoutRows,
+  OpenBankOptions,
+  OwnRecords,
+  RowChange,
+} from './bank/types.js';
 export type { TableChange } from './feeds/program-feed.js';
+export type { Transport } from './host/transport.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -25,10 +36,13 @@ export type {
   LedgerOptions,
   LedgerPerson,
   LedgerPromise,
+  LedgerSide,
+  SignFunction,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
 export type { HostedDecision, VoteOptions } from './replication/decision-host.js';
 export { localTransport } from './replication/local-transports.js';
+export type { LinkSource, MemberOptions } from './replication/membership.js';
 export {
   type DecisionsHandle,
   type OpenDecisionsOptions,
@@ -41,19 +55,25 @@ export {
   type ReplicaHandle,
 } from './replication/open-replica.js';
 export type { BankError } from './service/bank-error.js';
+export type { ConfigProblem } from './service/config.js';
+export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/record-reader.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
-export { openBaseStore } from './storage/base-store.js';
+export { openBaseStore, type StoredBases } from './storage/base-store.js';
 export type { LinkLimits } from './transport/limits.js';
 export type { LinkError } from './transport/link-error.js';
 export { type MessagePipe, secureTransport } from './transport/pipe/secure-transport.js';
 export { tlsTransport } from './transport/tls.js';
 export type {
   LinkEvent,
+  LinkRefusal,
   LinkStatus,
+  LinkTraffic,
   Membership,
+  PeerStatus,
   PeerTransport,
   TcpOptions,
   TcpTransport,
   TransportFactory,
 } from './transport/types.js';
+export { LINK_REFUSALS } from './transport/types.js';

@@ -282,6 +282,7 @@ export class Bank {
   /**
    * The base of the first unsealed epoch, against which a `start` states its claims. It is null while the bank is
    * fetching it from the others; a `base-fetched` output follows.
+   * @internal
    */
   get base(): Base | null {
     const { base } = this.next;
@@ -312,7 +313,6 @@ export class Bank {
    * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
    * @throws `RECONFIGURATION_DRY_RUN` if only one of the manifest and its successor is that of a dry run.
-   * @throws `CLAIMS_OTHER_BASE` if `claims` are not against {@link Bank.base}.
    * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
    * proven.
    */

@@ -16,9 +16,11 @@
  * Choose a voting rule, and verify the signed outcome of a vote.
  */
 
+export type { Classification, RequiredPermissions } from '../protocol/config/roles.js';
 export type { SubmissionError, SubmissionStatus, SubmitOptions } from './client/submission.js';
 export {
   type DecisionDocument,
+  type DecisionSummary,
   decisionDocument,
   type VerifiedDecision,
   verifyDecision,
@@ -26,15 +28,18 @@ export {
 export {
   byzantineRule,
   type DecisionError,
+  type DecisionGuarantee,
   type DecisionRule,
   type DecisionTerms,
   quorumRule,
   raftRule,
 } from './decisions/terms.js';
-export type { DecisionOutcome, DecisionResult } from './decisions/types.js';
-export type { DecisionChoice, DecisionVote } from './decisions/votes.js';
+export type { DecisionOptions, DecisionOutcome, DecisionRecord, DecisionResult } from './decisions/types.js';
+export type { ChangedVote, DecisionChoice, DecisionVote } from './decisions/votes.js';
+export type { Checkpoint, EngineStatus } from './engine/engine.js';
 export type { ReplicaHostStatus } from './host/hosted-replica.js';
-export type { Health } from './monitor/metrics.js';
+export type { ReplicaStatus } from './log/replica.js';
+export type { Health, HealthFactor } from './monitor/metrics.js';
 export type { AuditedOperation, AuditRecord } from './operations/audit.js';
 export type { AuditDocument, AuditExportError, VerifiedAudit } from './operations/audit-export.js';
 export type { Operation, OperationInput } from './operations/operation.js';

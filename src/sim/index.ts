@@ -15,18 +15,28 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
+export type { BookRow } from '../matching/types.js';
+export type { ProofCost } from '../protocol/local/epoch-record.js';
+export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
+export type { Traffic, Volume } from '../protocol/local/traffic.js';
+export type { OprfReport } from '../report/model/oprf-report.js';
+export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
+  BankState,
+  DifferenceReport,
   EpochReport,
+  Flow,
   KeyCounts,
   NaiveReport,
   Report,
   SimulationReport,
   StatisticsReport,
+  SuspicionReport,
   Timeline,
 } from '../report/model/report.js';
-export type { SweepResult, SweepRow } from '../report/model/sweep.js';
+export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
 export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
@@ -51,10 +61,13 @@ export type {
   SimulatedParty,
   SimulateMatchingOptions,
 } from './matching/types.js';
-export type { NetworkModel, Partition } from './network/network.js';
+export type { Instability, NetworkModel, Partition } from './network/network.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
 export { type GenerateDatasetsOptions, generateDatasets } from './run/generate-datasets.js';
+export type { DataOptions, GeneratedOptions } from './run/generated-run.js';
+export type { NetworkOptions } from './run/run.js';
 export {
+  type ConsortiumSettings,
   type SimulateDatasetsOptions,
   type SimulateOptions,
   type SimulationResult,

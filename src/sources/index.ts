@@ -18,12 +18,14 @@
 
 // To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts`. A binary format also gets a
 // `decoder.ts`, which runs in the process that `sandbox/main.ts` defines.
-export { type Dialect, defineDialect } from './dialects/dialect.js';
+export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
+export type { Encoding } from './encodings/encodings.js';
 export { openSource } from './open.js';
 export { statementSchema } from './readers/bank-statements/schemas.js';
 export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';
 export { readSource, type Source, type SourceOptions } from './source.js';
 export type { SourceError } from './source-error.js';
-export type { SourceRow } from './table/source-row.js';
-export type { BadRow, TableError } from './table/table-error.js';
+export type { CellSample, ColumnSummary } from './table/column-summary.js';
+export type { SourceRow, TableInfo } from './table/source-row.js';
+export type { BadCell, BadRow, TableError } from './table/table-error.js';
 export type { ReadTable } from './table/table-loader.js';

@@ -12,5 +12,7 @@
  * Find out why the prover could not be opened, or failed.
  */
 
+export type { ChunkWitness, Prover } from '../crypto/proofs/chunk.js';
+export type { VerificationKey } from '../crypto/proofs/groth16.js';
 export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
 export type { ZkError } from './tools/zk-error.js';

@@ -35,10 +35,25 @@ export const KEY_PATHS = {
   vrf: "m/44'/1668247139'/1'",
   x25519: "m/44'/1668247139'/2'",
   vault: "m/44'/1668247139'/3'",
-} as const;
+} as const satisfies Record<keyof SecretBytes, string>;
 
-/** The five secrets, 32 bytes each. */
-export type SecretBytes = { readonly [purpose in keyof typeof KEY_PATHS]: Uint8Array };
+/**
+ * A bank's five secret keys as plain bytes, 32 each. Unlike {@link BankSecrets}, such an object is not safe to log.
+ *
+ * @stable
+ */
+export interface SecretBytes {
+  /** The BLS12-381 secret key. */
+  readonly bls: Uint8Array;
+  /** The Ed25519 secret key (RFC 8032). */
+  readonly identity: Uint8Array;
+  /** The ECVRF secret key (RFC 9381, edwards25519). */
+  readonly vrf: Uint8Array;
+  /** The X25519 secret key (RFC 7748). */
+  readonly x25519: Uint8Array;
+  /** The vault key, from which the bank derives salts and blinding factors. */
+  readonly vault: Uint8Array;
+}
 
 const redacted = 'BankSecrets [redacted]';
 

@@ -17,20 +17,6 @@ export interface ColumnRules {
   readonly max: bigint;
 }
 
-/** The public input for one chunk: up to 32 rows in two columns. */
-export interface ChunkStatement {
-  /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
-  readonly binding: bigint;
-  /** The rules of exactly two columns. */
-  readonly columns: readonly ColumnRules[];
-  /** The Poseidon commitment to each row, without padding. */
-  readonly rowCommitments: readonly bigint[];
-  /**
-   * The chunk commitment, 32 bytes: `pedersen.commit` of the count, sum and sum of squares of both columns.
-   */
-  readonly commitment: Uint8Array;
-}
-
 /** The secret opening of a row commitment. */
 export interface ChunkRow {
   /** The salt, a field element. */
@@ -39,15 +25,39 @@ export interface ChunkRow {
   readonly values: readonly (bigint | null)[];
 }
 
-/** A chunk's public input and its secret witness. It is plain data, so it can be posted to a worker. */
-export interface ChunkWitness extends ChunkStatement {
-  /** The opening of each row commitment. */
+/**
+ * The input of one Groth16 proof, which covers a chunk of up to 32 rows in two columns. It contains the rows' values,
+ * so it must go only to the bank's own prover. It is plain data that can be posted to a worker.
+ *
+ * @category Proving
+ * @experimental
+ */
+export interface ChunkWitness {
+  /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
+  readonly binding: bigint;
+  /** @internal The rules of exactly two columns. */
+  readonly columns: readonly ColumnRules[];
+  /** @internal The Poseidon commitment to each row, without padding. */
+  readonly rowCommitments: readonly bigint[];
+  /**
+   * The chunk commitment, 32 bytes: `pedersen.commit` of the count, sum and sum of squares of both columns.
+   */
+  readonly commitment: Uint8Array;
+  /** @internal The opening of each row commitment. */
   readonly rows: readonly ChunkRow[];
-  /** The blinding factor of the chunk commitment, in [0, 2^252). */
+  /** @internal The blinding factor of the chunk commitment, in [0, 2^252). */
   readonly blinding: bigint;
 }
 
-/** A Groth16 prover for chunks. `concordat/zk` provides one. */
+/** The public input for one chunk: its witness without the secrets. */
+export type ChunkStatement = Omit<ChunkWitness, 'rows' | 'blinding'>;
+
+/**
+ * A Groth16 prover for chunks of rows. {@link openProver} returns one.
+ *
+ * @category Proving
+ * @experimental
+ */
 export interface Prover {
   /**
    * Creates one proof per witness, in order.

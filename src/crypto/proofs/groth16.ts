@@ -65,8 +65,11 @@ const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
  * Soundness requires that nobody knows the key's trapdoor, which the ceremony must ensure. Proofs are
  * malleable: anybody can derive another valid proof from one. Security is about 100 bits, and none against a
  * quantum computer.
+ *
+ * @category Proving
+ * @experimental
  */
-export class VerificationKey implements Verifier {
+export class VerificationKey {
   readonly #bytes: Uint8Array;
   readonly #alpha: G1;
   /** The precomputed pairing lines of beta, gamma and delta. */
@@ -113,7 +116,7 @@ export class VerificationKey implements Verifier {
     return this.#inputs.length - 1;
   }
 
-  /** Verifies a claim. Returns false for malformed input and never throws. */
+  /** @internal Verifies a claim. Returns false for malformed input and never throws. */
   verify(claim: Claim): boolean {
     return this.#isWellFormed(claim) && this.#checkPairings([claim], [1n]);
   }
@@ -124,6 +127,7 @@ export class VerificationKey implements Verifier {
    * knows the secret has that chance for each batch that it tries.
    * @throws `ArgumentError` or `BytesError` if `claims` is not an array or the secret is not 32 bytes; never
    * for a malformed claim.
+   * @internal
    */
   verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean {
     let seed = keyedHash('proof-batch', expectBytes(secret, 32, 'secret'), this.#bytes);

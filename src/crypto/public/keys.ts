@@ -9,7 +9,7 @@ import * as derivation from '../keys/keys.js';
 import { expectOptions } from './arguments.js';
 import { randomBytes } from './random.js';
 
-export type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
+export type { BankPublicKeys, BankSecrets, SecretBytes } from '../keys/keys.js';
 
 /**
  * Generates a BIP-39 mnemonic of 24 English words. Use it for one bank and nothing else: an Ethereum validator

@@ -11,7 +11,13 @@
 import type { WireRecordFormat } from '../oprf/wire-record.js';
 import type { GapOpening, RowOpening } from './opening.js';
 
-/** The public description of a base, which a seal states. */
+/**
+ * The public description of a base, which a seal states. A base is the sealed table on which the next epoch
+ * builds.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
 export interface BaseSummary {
   /** The Merkle root, 32 bytes. */
   readonly root: Uint8Array;
@@ -137,13 +143,19 @@ export interface BaseReceiver {
   finish(): Base | null;
 }
 
-/** The bases that a bank holds under one manifest, in memory or on disk. */
+/**
+ * The store of a bank's bases: the sealed tables on which later epochs build, under one manifest. Get one from
+ * `openBaseStore` of `concordat/node`. It cannot be implemented outside the library.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface BaseStore {
   /** @internal The base without rows. */
   readonly empty: Base;
   /** @internal The base that was stored last, or the empty one. It is the best start for receiving another. */
   readonly latest: Base;
-  /** Returns the base with this root, or null if the store lacks it. */
+  /** @internal Returns the base with this root, or null if the store lacks it. */
   get(root: Uint8Array): Base | null;
   /**
    * @internal Begins to receive the base with this summary. `startingFrom` is a base of this store, possibly the empty one,

@@ -47,7 +47,12 @@ export interface CustomRules<S extends Schema = Schema> {
   readonly decide?: KeyRule<S>;
 }
 
-/** The facts about a disputed key that every custom rule receives. */
+/**
+ * The facts about a disputed key that every custom rule receives.
+ *
+ * @category Custom rules
+ * @experimental
+ */
 export interface Dispute {
   /** The fault tolerance f: at most this many of the banks are Byzantine. */
   readonly faults: number;
@@ -57,7 +62,12 @@ export interface Dispute {
   readonly lacking: readonly string[];
 }
 
-/** The argument of a {@link FieldRule}. */
+/**
+ * The argument of a {@link FieldRule}: the values that the banks claim for one field of a disputed key.
+ *
+ * @category Custom rules
+ * @experimental
+ */
 export interface DisputedField<T = FieldValue> extends Dispute {
   /** The name of the field. */
   readonly field: string;
@@ -76,7 +86,12 @@ export interface DisputedField<T = FieldValue> extends Dispute {
  */
 export type FieldRule<T = FieldValue> = (dispute: DisputedField<T>) => T | undefined;
 
-/** The argument of a {@link KeyRule}. */
+/**
+ * The argument of a {@link KeyRule}: a disputed key with the versions of its record that were opened.
+ *
+ * @category Custom rules
+ * @experimental
+ */
 export interface DisputedKey<S extends Schema = Schema> extends Dispute {
   /** The key fields. */
   readonly key: RowKey<S>;

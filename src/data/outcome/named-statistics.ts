@@ -3,7 +3,12 @@ import { scaleOf } from '../schema/field.js';
 import type { Schema } from '../schema/schema.js';
 import { formatDecimal } from '../schema/value.js';
 
-/** The count, sum and sum of squares of the values of each field, as exact decimal texts. */
+/**
+ * The count, sum and sum of squares of the values of each field, as exact decimal texts.
+ *
+ * @category Reconciling
+ * @stable
+ */
 export type FiguresByField = Readonly<
   Record<string, { readonly count: string; readonly sum: string; readonly sumOfSquares: string }>
 >;
@@ -11,6 +16,9 @@ export type FiguresByField = Readonly<
 /**
  * The opened statistics of the integer and decimal fields outside the key. Unless the consortium requires proofs,
  * a Byzantine bank can state any figures.
+ *
+ * @category Reconciling
+ * @stable
  */
 export interface ColumnStatistics {
   /** The names of the banks whose datasets are counted. */

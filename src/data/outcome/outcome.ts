@@ -29,7 +29,12 @@ import { resultRoot } from './result-tree.js';
 export type { Break, ToleratedDifference } from './breaks.js';
 export type { OutcomeRow } from './result.js';
 
-/** The number of keys in each class, over the union of all inputs. */
+/**
+ * The number of keys in each class, over the union of all inputs.
+ *
+ * @category Seals
+ * @stable
+ */
 export interface Totals {
   /** Keys of which all inputs hold the same version. */
   readonly unanimous: number;
@@ -71,6 +76,9 @@ export interface ExplainedDecision extends FieldDecision {
 /**
  * A bank that claimed to hold versions of disputed keys which should have been opened (disclosed to all
  * banks) but never were.
+ *
+ * @category Seals
+ * @stable
  */
 export interface UnopenedVersions {
   /** The name of the bank. */
@@ -86,7 +94,11 @@ export interface UnopenedVersions {
  * @category Hosting a bank
  * @stable
  */
-export interface Outcome extends Result {
+export interface Outcome {
+  /** @internal The base that the epoch made. With `list`, it makes an outcome a `Result`. */
+  readonly base: Result['base'];
+  /** @internal The rows and undecided keys that are not in the base. */
+  readonly list: Result['list'];
   /**
    * The result root, 32 bytes, which commits to the rows, the undecided keys, the totals and the opened
    * statistics.

@@ -20,7 +20,13 @@ import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import type { Outcome, Break as OutcomeBreak, OutcomeRow } from './outcome.js';
 
-/** A group of banks that hold the same value or the same record in a break. */
+/**
+ * A group of banks that hold the same value or the same record in a {@link Break}. `T` is the type of that value
+ * or record.
+ *
+ * @category Reconciling
+ * @stable
+ */
 export interface BreakSide<T> {
   /** The names of the banks. */
   readonly banks: readonly string[];
@@ -38,7 +44,13 @@ export interface BreakSide<T> {
   readonly value?: T;
 }
 
-/** A break about the field `Name` or, if `Name` is null, about a whole record. */
+/**
+ * One variant of {@link Break}: a break about the field `Name` or, if `Name` is null, about a whole record. `Held`
+ * is the type of what a bank holds, and `Agreed` the type of what was agreed.
+ *
+ * @category Reconciling
+ * @stable
+ */
 export interface BreakAbout<Key, Name, Held, Agreed = Held> {
   /** The key fields, or null if the banks that hold the key did not have to disclose it. */
   readonly key: Key | null;
@@ -74,7 +86,13 @@ export type Break<S extends Schema = Schema> =
   | BreakAbout<RowKey<S>, null, Row<S>, PartialRow<S>>
   | { [Name in keyof Row<S> & string]: BreakAbout<RowKey<S>, Name, Row<S>[Name]> }[keyof Row<S> & string];
 
-/** The rule and the banks behind one value of a row on which banks differed. */
+/**
+ * The rule and the banks behind one agreed value, in a row on which banks differed. It is one bank's own account,
+ * which the seal does not cover.
+ *
+ * @category Reconciling
+ * @stable
+ */
 export interface Explanation<S extends Schema = Schema> {
   /** The key fields of the row. */
   readonly key: RowKey<S>;

@@ -65,9 +65,9 @@ export interface ResultList {
 
 /** The table that an epoch decided. Its rows are the unsuspended rows of the base and the rows of the list. */
 export interface Result {
-  /** @internal The base that the epoch made. */
+  /** The base that the epoch made. */
   readonly base: Base;
-  /** @internal The rows that the base cannot hold, and the undecided keys. */
+  /** The rows that the base cannot hold, and the undecided keys. */
   readonly list: ResultList;
 }
 

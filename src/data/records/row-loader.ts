@@ -12,7 +12,12 @@ import {
 import type { Schema } from '../schema/schema.js';
 import { quoteText, type Value } from '../schema/value.js';
 
-/** The options of `Dataset.fromObjects`. */
+/**
+ * The options of {@link Dataset.fromObjects}.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
 export interface RowOptions<Ignored extends IgnoredProperties = IgnoredProperties> {
   /**
    * The properties to skip although they are not fields. Prefer a list of names: `true` skips all unknown
@@ -26,7 +31,12 @@ export interface RowOptions<Ignored extends IgnoredProperties = IgnoredPropertie
   readonly normalise?: boolean;
 }
 
-/** The options of `Dataset.fromAsync`. */
+/**
+ * The options of {@link Dataset.fromAsync}.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
 export interface AsyncRowOptions<Ignored extends IgnoredProperties = IgnoredProperties>
   extends RowOptions<Ignored> {
   /** Stops the reading, even while the source is stalled. The promise then rejects with the signal's reason. */

@@ -111,6 +111,9 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 /**
  * Column statistics that were revealed to all banks. Each bank committed to its statistics before it saw any
  * other bank's data. It is not guaranteed that a bank's statistics match its records.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export interface OpenedStatistics {
   /** Names of the banks whose statistics are included, at most 1024. */

@@ -6,7 +6,12 @@
 import type { NormaliseStep, ResolveRule } from './field.js';
 import type { MatchingDefinition } from './matching/definition.js';
 
-/** The settings that a field of any type may have in a schema definition. */
+/**
+ * The settings that a field of any type may have in the argument of {@link defineSchema}.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export interface FieldSettings {
   /** The column headers that match the field in a file. The default is the field's name. */
   readonly columns?: readonly string[];
@@ -31,7 +36,13 @@ export interface FieldSettings {
   readonly max?: string;
 }
 
-/** One field of a schema definition: its type, the settings of that type, and the common settings. */
+/**
+ * One field in the argument of {@link defineSchema}: its type, the settings of that type, and the common settings.
+ * To share a field between schemas, declare it `as const satisfies FieldDefinition`.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export type FieldDefinition = FieldSettings &
   (
     | { readonly type: 'integer' }
@@ -43,7 +54,13 @@ export type FieldDefinition = FieldSettings &
     | { readonly type: 'enum'; readonly values: readonly string[] }
   );
 
-/** The argument of `defineSchema`. It has the same members as a `schema.json` file. */
+/**
+ * The argument of {@link defineSchema}. It has the same members as a `schema.json` file. The compiler infers the
+ * type arguments: the name of the schema, its fields by name, and the names of its key fields.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export type SchemaDefinition<Name extends string, Fields, Key extends string> = CommonDefinition<
   Name,
   Fields

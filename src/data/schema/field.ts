@@ -1,4 +1,9 @@
-/** The type of a field, with the settings that are specific to that type. */
+/**
+ * The type of a field, with the settings that are specific to that type.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export type FieldKind =
   /** A whole number of at most 64 bytes. */
   | { readonly type: 'integer' }
@@ -33,12 +38,29 @@ export const NAMED_STEPS = [
   'nfc',
   'nfkc',
   'strip-format-characters',
-] as const;
+] as const satisfies readonly NormaliseStep[];
 
-/** A normalisation step, which is applied to a cell's text before it is parsed. */
+/**
+ * A normalisation step, which is applied to a cell's text before it is parsed.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export type NormaliseStep =
-  /** A step without parameters; `normaliseText` describes them. */
-  | (typeof NAMED_STEPS)[number]
+  /** Removes white space at both ends. */
+  | 'trim'
+  /** Replaces each run of white space with one space. */
+  | 'collapse-spaces'
+  /** Converts to upper case, whatever the locale. */
+  | 'upper'
+  /** Converts to lower case, whatever the locale. */
+  | 'lower'
+  /** Converts to Unicode normalisation form C. */
+  | 'nfc'
+  /** Converts to Unicode normalisation form KC, which also folds forms such as full-width letters. */
+  | 'nfkc'
+  /** Removes invisible format characters, such as zero-width spaces and direction marks. */
+  | 'strip-format-characters'
   /** Replaces a whole text that is a key of the map with its value. */
   | { readonly map: ReadonlyMap<string, string> }
   /** Removes this prefix once, if it is present. */
@@ -54,6 +76,9 @@ export type NormaliseStep =
 /**
  * The rule that resolves conflicts in a field: a vote or average over the values, the newest value, the value
  * of trusted banks, or a function that the host registers.
+ *
+ * @category Parts of a schema
+ * @stable
  */
 export type ResolveRule =
   | 'majority'
@@ -66,7 +91,12 @@ export type ResolveRule =
   /** The name under which the host passes the function. */
   | { readonly function: string };
 
-/** The settings that every field has, whatever its type. */
+/**
+ * The settings that every field has, whatever its type.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export interface FieldCommon {
   /**
    * The field's name: a letter followed by letters, digits, `_`, `.` or `-`, at most 64 characters in all.
@@ -116,7 +146,13 @@ export interface FieldCommon {
   readonly occurrence?: true;
 }
 
-/** One column of the reconciled table. */
+/**
+ * One column of a {@link Schema}, with all defaults filled in. Testing `type` narrows it to the settings of that
+ * type.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export type Field = FieldCommon & FieldKind;
 
 /** The maximum length in bytes of an integer or decimal. */

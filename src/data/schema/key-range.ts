@@ -11,6 +11,9 @@ const MAX_PARTITIONS = 1024;
 /**
  * One of the key ranges into which a table is divided. Its `count` and `bounds` describe all the ranges, not
  * only this one.
+ *
+ * @category Parts of a schema
+ * @stable
  */
 export interface SchemaPartition {
   /** The index of this partition, from 0. */

@@ -48,17 +48,32 @@ export type Row<S extends Schema = Schema> = TypesOf<S>['row'];
  */
 export type RowInput<S extends Schema = Schema> = TypesOf<S>['input'];
 
-/** The key fields of a row. */
+/**
+ * The key fields of a {@link Row}, as breaks and explanations name it.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
 export type RowKey<S extends Schema = Schema> = Flatten<Pick<Row<S>, TypesOf<S>['key']>>;
 
-/** The key fields of a row, in any form that the library accepts. */
-export type KeyInput<S extends Schema> = {
+/**
+ * The key fields of a row, in any form that the library accepts.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export type KeyInput<S extends Schema = Schema> = {
   readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
     ? RowInput<S>[Name]
     : FieldValue | number;
 };
 
-/** A row that has its key, but lacks the fields that stayed unresolved. */
+/**
+ * A {@link Row} that has its key, but lacks the fields that stayed unresolved.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
 export type PartialRow<S extends Schema = Schema> = Flatten<RowKey<S> & Partial<Row<S>>>;
 
 /** The properties to skip although they are not fields: their names, or true for all. */

@@ -5,10 +5,22 @@ import type { Instant } from './definition.js';
 import type { Field } from './field.js';
 import type { SchemaPartition } from './key-range.js';
 
-/** The value of any field of a row. */
+/**
+ * The value of a field of any type, in the form that {@link Row} describes. It is null in an optional field
+ * without a value.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
 export type FieldValue = bigint | string | boolean | Instant | null;
 
-/** The types that the compiler knows about a schema. These are the ones of a schema that was read at run time. */
+/**
+ * The type argument of {@link Schema}: the types that the compiler knows about it. `defineSchema` infers narrower
+ * ones. Those given here belong to a schema that was read at run time.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export interface SchemaTypes {
   /** The name of the schema. */
   readonly name: string;
@@ -26,17 +38,34 @@ export interface SchemaTypes {
  * The meaning of a missing record. With `vote`, the table is replicated, so a bank that lacks a key votes
  * that it should not exist. With `abstain`, each bank has only part of the table, so a bank that lacks a key
  * says nothing about it.
+ *
+ * @category Parts of a schema
+ * @stable
  */
 export type AbsencePolicy = 'vote' | 'abstain';
 
-/** The settings for investigating breaks. */
+/**
+ * The settings for investigating breaks.
+ *
+ * @category Parts of a schema
+ * @stable
+ */
 export interface BreakPolicy {
   /** The reason codes: 1 to 64 codes, each of up to 32 letters, digits, `_` and `-`. */
   readonly reasons: readonly string[];
 }
 
-/** The definition of a schema, all of which is covered by its digest. */
-export interface SchemaBody {
+/**
+ * A validated, immutable description of a table: its fields, its key and the rules that resolve conflicts.
+ *
+ * `defineSchema` returns a schema whose type argument describes its rows, and `parseSchema` a plain `Schema`.
+ * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
+ * that validates one row, so any library that accepts such validators accepts it.
+ *
+ * @category Schemas and rows
+ * @stable
+ */
+export interface Schema<Types extends SchemaTypes = SchemaTypes> {
   /** The name of the schema, 1 to 64 bytes. */
   readonly name: string;
   /** The version of the schema, from 1 to 2^32 − 1. */
@@ -56,19 +85,6 @@ export interface SchemaBody {
    * parties instead of a shared table, and its `key` is empty.
    */
   readonly matching?: string;
-}
-
-/**
- * A validated, immutable description of a table: its fields, its key and the rules that resolve conflicts.
- *
- * `defineSchema` returns a schema whose type argument describes its rows, and `parseSchema` a plain `Schema`.
- * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
- * that validates one row, so any library that accepts such validators accepts it.
- *
- * @category Schemas and rows
- * @stable
- */
-export interface Schema<Types extends SchemaTypes = SchemaTypes> extends SchemaBody {
   /** The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
   /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
@@ -78,3 +94,6 @@ export interface Schema<Types extends SchemaTypes = SchemaTypes> extends SchemaB
   /** The inferred types, which `Row` and `RowInput` read. The property does not exist at run time. */
   readonly '~types'?: Types;
 }
+
+/** The definition of a schema, all of which is covered by its digest. */
+export type SchemaBody = Omit<Schema, 'keyIndexes' | 'digest' | '~standard' | '~types'>;

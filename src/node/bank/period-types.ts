@@ -2,14 +2,19 @@
 
 import type { Row } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import type { ItemBreak } from '../../matching/open-items.js';
+import type { MatchBreakKind } from '../../matching/open-items.js';
 import type { PeriodSealDocument } from '../../matching/period/seal.js';
 import type { MatchReceiptDocument } from '../../matching/receipt.js';
 import type { MatchKind } from '../../matching/types.js';
 import type { ManifestDocument } from '../../protocol/seal/documents.js';
 
-/** Rows of this bank and of one counterparty. */
-interface PeriodRows<S extends Schema> {
+/**
+ * The rows of this bank and of one counterparty in a match or a break.
+ *
+ * @category Running a bank
+ * @experimental
+ */
+export interface PeriodRows<S extends Schema = Schema> {
   /** The name of the other party. */
   readonly counterparty: string;
   /** This bank's rows. */
@@ -18,8 +23,13 @@ interface PeriodRows<S extends Schema> {
   readonly theirs: readonly Partial<Row<S>>[];
 }
 
-/** Rows that a period has reconciled. */
-interface PeriodMatch<S extends Schema> extends PeriodRows<S> {
+/**
+ * Rows that a period has reconciled.
+ *
+ * @category Running a bank
+ * @experimental
+ */
+export interface PeriodMatch<S extends Schema = Schema> extends PeriodRows<S> {
   /** The number of the match in this bank's result, from 1, as in `matched.csv`. A receipt is requested by it. */
   readonly number: number;
   /** The way in which the rows were matched. It is never `with-differences`, which is a break. */
@@ -28,13 +38,15 @@ interface PeriodMatch<S extends Schema> extends PeriodRows<S> {
   readonly pass: string;
 }
 
-/** Rows that need attention after a period. */
-interface PeriodBreak<S extends Schema> extends PeriodRows<S> {
-  /**
-   * `with-differences`, `ambiguous` or `unpaired` as the matcher found; `unconfirmed` if no confirmed result has had
-   * the row; `outside` if it faces a non-member; `changed` if it was matched with other values than it has now.
-   */
-  readonly kind: ItemBreak['kind'];
+/**
+ * Rows that need attention after a period.
+ *
+ * @category Running a bank
+ * @experimental
+ */
+export interface PeriodBreak<S extends Schema = Schema> extends PeriodRows<S> {
+  /** The reason why the rows need attention. */
+  readonly kind: MatchBreakKind;
   /** The names of the fields that differ by more than the rules allow. */
   readonly differences: readonly string[];
   /** The period in which this bank first saw the oldest of the rows. */
@@ -70,7 +82,12 @@ export interface PeriodResult<S extends Schema = Schema> {
   readonly breaks: readonly PeriodBreak<S>[];
 }
 
-/** The calls of a bank whose schema has `matching`. With any other schema they fail with `USAGE_INVALID`. */
+/**
+ * The calls of a bank whose schema has `matching`. With any other schema they fail with `USAGE_INVALID`.
+ *
+ * @category Running a bank
+ * @experimental
+ */
 export interface PeriodCalls<S extends Schema = Schema> {
   /**
    * Requests the next period, and returns its number without waiting for it. The banks read their rows once f + 1 of

@@ -17,8 +17,16 @@ import type { TransportFactory } from '../transport/types.js';
 import type { BankConfig } from './bank-config.js';
 import type { PeriodCalls } from './period-types.js';
 
-/** Rows, or a dataset that was built from them. */
-type BankRecords<S extends Schema, R> = ((Iterable<R> | AsyncIterable<R>) & OnlyFields<R, S>) | Dataset<S>;
+/**
+ * A bank's records as the `records` function of {@link openBank} returns them: rows of type `R`, or a dataset that
+ * was built from them. The compiler refuses rows with a property that is not a field.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export type OwnRecords<S extends Schema = Schema, R = RowInput<S>> =
+  | ((Iterable<R> | AsyncIterable<R>) & OnlyFields<R, S>)
+  | Dataset<S>;
 
 /**
  * The options of {@link openBank}. `S` is the schema, and `R` the type of the rows that `records` returns.
@@ -50,7 +58,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * earlier one, never as a `Dataset`. If it fails for `epochs.gatherMs`, the bank sits the period out.
    */
   readonly records?:
-    | ((request: RecordsRequest) => BankRecords<S, R> | PromiseLike<BankRecords<S, R>>)
+    | ((request: RecordsRequest) => OwnRecords<S, R> | PromiseLike<BankRecords<S, R>>)
     | undefined;
   /**
    * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
@@ -76,8 +84,13 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   readonly writeAheadLog?: 'new' | 'lost' | undefined;
 }
 
-/** The members that the result of every epoch has. */
-interface EpochResultBase {
+/**
+ * The members that every {@link EpochResult} has, whether or not the bank has the rows.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface EpochResultBase {
   /** The number of the epoch. Pass it as `after` to resume with the next one. */
   readonly epoch: number;
   /** The contents of `seal.json`, for `verifySeal`. */
@@ -86,16 +99,28 @@ interface EpochResultBase {
   readonly manifest: ManifestDocument;
 }
 
-/** The rows that two results have for one key. A row lacks its undecided fields. */
-interface RowChange<S extends Schema> {
+/**
+ * One entry of an epoch's `changes`: the rows that two results have for one key. A row lacks its undecided fields.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface RowChange<S extends Schema = Schema> {
   /** The earlier row, or null if the key was added. */
   readonly before: PartialRow<S> | null;
   /** The later row, or null if the key was removed or is now undecided. */
   readonly after: PartialRow<S> | null;
 }
 
-/** An epoch whose sealed rows this bank has. */
-interface CompleteEpoch<S extends Schema> extends EpochResultBase, Omit<ReconciledTable<S>, 'rows'> {
+/**
+ * The {@link EpochResult} of an epoch whose sealed rows this bank has.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface CompleteEpoch<S extends Schema = Schema>
+  extends EpochResultBase,
+    Omit<ReconciledTable<S>, 'rows'> {
   /**
    * The bank has the rows. The seal was verified, and compared with the root under which the bank stores the rows.
    * The seal does not cover `breaks` and `explanations`, which are this bank's own account.
@@ -124,8 +149,13 @@ interface CompleteEpoch<S extends Schema> extends EpochResultBase, Omit<Reconcil
   readonly isRedacted: boolean;
 }
 
-/** An epoch of which this bank has only the seal. */
-interface EpochWithoutRows extends EpochResultBase {
+/**
+ * The {@link EpochResult} of an epoch of which this bank has only the seal.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface EpochWithoutRows extends EpochResultBase {
   /**
    * `seal-only` if the bank was down, late or without records. `differs` if it computed another result than the
    * sealed one, which indicates a fault.

@@ -2,7 +2,12 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 
-/** Signs a message with Ed25519 (RFC 8032) and returns the 64-byte signature. */
+/**
+ * A function that signs a message with Ed25519 (RFC 8032), and returns the 64-byte signature.
+ *
+ * @category Break ledger
+ * @experimental
+ */
 export type SignFunction = (message: Uint8Array) => Uint8Array;
 
 /**
@@ -85,7 +90,12 @@ export interface LedgerPromise {
   readonly why: string;
 }
 
-/** A group of banks that hold the same value in a break. */
+/**
+ * A group of banks that hold the same value in a break.
+ *
+ * @category Break ledger
+ * @experimental
+ */
 export interface LedgerSide {
   /** The names of the banks. */
   readonly banks: readonly string[];

@@ -9,13 +9,23 @@ import { ownIndex } from '../host/own-keys.js';
 import type { Transport } from '../host/transport.js';
 import type { Membership } from '../transport/types.js';
 
-/** A source of links for each manifest. Every `TransportFactory` is one. */
+/**
+ * A source of links for each manifest. Every `TransportFactory` is one.
+ *
+ * @category Replication
+ * @experimental
+ */
 export interface LinkSource {
   /** Creates a bank's links to the other banks of a manifest, without starting them. */
   links(membership: Membership): Transport;
 }
 
-/** The options that say which bank runs, and how it reaches the others. */
+/**
+ * The options that say which bank runs, and how it reaches the others.
+ *
+ * @category Replication
+ * @experimental
+ */
 export interface MemberOptions {
   /** The consortium's verified manifest. */
   readonly manifest: Manifest;

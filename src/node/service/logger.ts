@@ -8,16 +8,34 @@ const MAX_THROTTLED_EVENTS = 1024;
 /**
  * The fields of a log line. The type admits no byte arrays, objects or errors, so that keys and records are
  * not logged by accident.
+ *
+ * @category Running a bank
+ * @stable
  */
 export type LogFields = Readonly<
   Record<string, string | number | boolean | null | undefined | readonly string[]>
 >;
 
-/** The severity of a log event. */
-type LogLevel = 'debug' | 'info' | 'warn' | 'error';
+/**
+ * A logger with a method for each level, such as pino or `console`. Each call passes the fields of one line, and a
+ * short name of the event.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface Logger {
+  /** Receives details that help to trace a problem. */
+  readonly debug: (fields: LogFields, event: string) => void;
+  /** Receives the ordinary events of a bank's life. */
+  readonly info: (fields: LogFields, event: string) => void;
+  /** Receives events that may need an operator's attention. */
+  readonly warn: (fields: LogFields, event: string) => void;
+  /** Receives failures. */
+  readonly error: (fields: LogFields, event: string) => void;
+}
 
-/** A logger with a method for each level, such as pino or `console`. */
-export type Logger = { readonly [level in LogLevel]: (fields: LogFields, event: string) => void };
+/** The severity of a log event. */
+type LogLevel = keyof Logger;
 
 /** Returns the code and the message of an error as log fields. */
 export const errorFields = (error: unknown): { code: string; reason: string } => ({

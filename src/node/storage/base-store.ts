@@ -14,10 +14,16 @@ import type { BaseStore } from '../../data/base/base.js';
 import { PagedBaseStore } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { systemCode, throwLogError } from './log-error.js';
 import { type Database, inTransaction, isDamage, loadSqlite, plainBytes } from './sqlite.js';
 
-/** A store of bases in an open file. */
+/**
+ * A store of bases in an open file, as {@link openBaseStore} returns it. Pass it to a `Bank` as `bases`.
+ *
+ * @category Running a bank
+ * @experimental
+ */
 export interface StoredBases extends BaseStore {
   /** Closes the file, after which its bases cannot be read. Closing twice does nothing. */
   close(): void;
@@ -161,8 +167,7 @@ export function removeBaseStore(path: string): void {
 export const TEMPORARY = '';
 
 /**
- * Opens a file of bases, the sealed tables on which epochs build, for a program that hosts a `Bank` itself. Pass the
- * manifest as `format`. The file is created unless `readOnly` is set.
+ * Opens a file of bases, the sealed tables on which epochs build, for a program that hosts a `Bank` itself. The file is created unless `readOnly` is set.
  *
  * Its folder must exist. One process may write, and
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
@@ -176,6 +181,17 @@ export const TEMPORARY = '';
  * @category Running a bank
  * @experimental
  */
+export function openBaseStore(
+  path: string,
+  manifest: Manifest,
+  options?: { readonly readOnly?: boolean },
+): StoredBases;
+/** @internal Opens a file of bases for a caller that has only the format of its records. */
+export function openBaseStore(
+  path: string,
+  format: WireRecordFormat,
+  options?: { readonly readOnly?: boolean },
+): StoredBases;
 export function openBaseStore(
   path: string,
   format: WireRecordFormat,

@@ -109,6 +109,8 @@ export interface TcpTransport extends TransportFactory {
 /**
  * Every reason for dropping a connection or a message, with its description. The set is closed, so the names
  * can label a metric.
+ * @category Transports
+ * @stable
  */
 export const LINK_REFUSALS = {
   /** Caused by garbage or a port scan. */
@@ -152,7 +154,12 @@ export const LINK_REFUSALS = {
   'not-renewed': 'the signer did not renew the endorsement of our key',
 } as const;
 
-/** The reason for dropping a connection or a message. The guide to links explains each. */
+/**
+ * The reason for dropping a connection or a message. {@link LINK_REFUSALS} describes each.
+ *
+ * @category Transports
+ * @stable
+ */
 export type LinkRefusal = keyof typeof LINK_REFUSALS;
 
 /**
@@ -182,7 +189,12 @@ export type LinkEvent =
       readonly cause?: unknown;
     };
 
-/** The traffic in one direction between two banks. */
+/**
+ * The traffic in one direction between two banks.
+ *
+ * @category Transports
+ * @stable
+ */
 export interface LinkTraffic {
   /** The number of messages, without retransmissions. */
   readonly messages: number;
@@ -195,7 +207,12 @@ export interface LinkTraffic {
   readonly framedBytes: number;
 }
 
-/** The status of the link to one other bank. */
+/**
+ * The status of the link to one other bank.
+ *
+ * @category Transports
+ * @stable
+ */
 export interface PeerStatus {
   /** The bank's name. */
   readonly bank: string;

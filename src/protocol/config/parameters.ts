@@ -1,7 +1,7 @@
 import { type Codec, nullable, oneOf, struct, u32 } from '../../crypto/encoding/encoding.js';
 
 /** The names of the privacy profiles. */
-export const PROFILES = ['shared', 'private'] as const;
+export const PROFILES = ['shared', 'private'] as const satisfies readonly Profile[];
 /**
  * A privacy profile, which decides what the members of a consortium can learn about each other's records.
  * - `shared`: digests are plain hashes, and a Byzantine member can obtain any record. It suits reference data.
@@ -10,12 +10,17 @@ export const PROFILES = ['shared', 'private'] as const;
  * @category Manifests and seals
  * @stable
  */
-export type Profile = (typeof PROFILES)[number];
+export type Profile = 'shared' | 'private';
 
 /** The values of {@link ProtocolParameters.statistics}. */
-export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
-/** A mode of column statistics: see {@link ProtocolParameters.statistics}. */
-export type StatisticsMode = (typeof STATISTICS_MODES)[number];
+export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const satisfies readonly StatisticsMode[];
+/**
+ * A mode of column statistics: see {@link ProtocolParameters.statistics}.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export type StatisticsMode = 'none' | 'aggregate' | 'open';
 
 /** The recipients of the votes for a view's last proposal: `all` banks, or only the `leader`. */
 export type VoteRoute = 'all' | 'leader';

@@ -185,8 +185,20 @@ export function proofTermsFault(body: {
     : `${fewest} of its banks contributed to a phase of the ceremony, and ${faults + 1} must`;
 }
 
-/** A summary of {@link ProofTerms} for display and JSON, with digests in hex. */
-export interface ProofTermsSummary extends Pick<ProofTerms, 'provingTime' | 'maxRows' | 'contributors'> {
+/**
+ * A manifest's settings for the zero-knowledge proofs of statistics, as its JSON document shows them. Digests are
+ * in hexadecimal.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export interface ProofTermsSummary {
+  /** The milliseconds that a bank is given to make its proofs and to verify those of all others. */
+  readonly provingTime: number;
+  /** The most rows of the conflict table that a bank proves. If any input has more, the epoch has no totals. */
+  readonly maxRows: number;
+  /** The names of the banks that contributed to each of the ceremony's two phases, ascending. */
+  readonly contributors: readonly (readonly string[])[];
   /** The origin of the keys. Under `development` keys anybody can forge a proof. */
   readonly keys: 'development' | 'ceremony';
   /** The digest of the verification key. */

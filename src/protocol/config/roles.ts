@@ -10,9 +10,20 @@ import {
 } from '../../crypto/encoding/encoding.js';
 
 /** The levels of data sensitivity, lowest first. */
-export const CLASSIFICATIONS = ['public', 'internal', 'confidential', 'restricted'] as const;
-/** One of {@link CLASSIFICATIONS}. */
-export type Classification = (typeof CLASSIFICATIONS)[number];
+export const CLASSIFICATIONS = [
+  'public',
+  'internal',
+  'confidential',
+  'restricted',
+] as const satisfies readonly Classification[];
+/**
+ * The sensitivity of an operation's data, from `public`, the lowest, to `restricted`. A role may submit data up to
+ * its clearance.
+ *
+ * @category Writing a state machine
+ * @experimental
+ */
+export type Classification = 'public' | 'internal' | 'confidential' | 'restricted';
 
 /**
  * A permission for some banks to submit replicated operations. Roles are part of the manifest, so all banks
@@ -31,7 +42,12 @@ export interface Role {
   readonly compliance: readonly string[];
 }
 
-/** The permissions that a bank needs in order to submit an operation. */
+/**
+ * The permissions that a bank needs in order to submit an operation.
+ *
+ * @category Writing a state machine
+ * @experimental
+ */
 export interface RequiredPermissions {
   /** The kind of the operation. */
   readonly kind: string;

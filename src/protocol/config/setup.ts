@@ -19,7 +19,6 @@ import { DEFAULT_BUDGET_PERIOD } from '../oprf/terms.js';
 import type { Suite } from '../signing/suite.js';
 import {
   cancellingKeys,
-  type EdwardsKeyName,
   genesisCommitment,
   keyFault,
   Manifest,
@@ -53,7 +52,7 @@ export type SetupError =
   | {
       readonly code: 'SETUP_KEY_INVALID';
       readonly bank: string;
-      readonly what: 'bls' | EdwardsKeyName;
+      readonly what: 'bls' | 'identity' | 'vrf' | 'x25519';
       readonly cause: string;
     }
   /** The BLS keys of the two banks are K and −K, which cancel out in an aggregate. */

@@ -45,19 +45,6 @@ export interface SignedSlices {
   readonly signature: Uint8Array;
 }
 
-/**
- * The fields of every proof against a dealer: its signed header, and its commitment to its records and
- * statistics.
- */
-export interface DealerProof {
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** @internal The slices header that the accused signed. */
-  readonly slices: SignedSlices;
-  /** @internal The accused's signed commitment for the same epoch. */
-  readonly commitment: SignedCommitment;
-}
-
 /** A signed envelope together with its receiver. */
 export interface Delivery {
   /** The index of the receiving bank. */
@@ -66,42 +53,99 @@ export interface Delivery {
   readonly envelope: EnvelopeDigest;
 }
 
-/** Evidence of an invalid header, or of a signed envelope whose slice or share does not match the header. */
-export interface BadShares extends DealerProof {
-  /** The kind of evidence. */
-  readonly kind: 'bad-shares';
-  /** @internal The invalid envelope, or null if the header itself is invalid. */
-  readonly delivery: Delivery | null;
-}
-
-/** A proof against a dealer that contains everything needed to reconstruct its payload. */
-export interface OpenedProof extends DealerProof {
-  /** @internal The record versions that the dealer claims to hold. The header has their digest. */
-  readonly claims: ClaimedVersions;
-  /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
-  readonly opened: readonly Slice[];
-}
-
 /**
- * Evidence of slices that are not a valid erasure coding, do not decrypt, or contain data that the accused
- * did not commit to.
+ * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the bank's
+ * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
+ *
+ * @category Receipts and evidence
+ * @stable
  */
-export interface BadSlices extends OpenedProof {
-  /** The kind of evidence. */
-  readonly kind: 'bad-slices';
-}
+export type Evidence =
+  /** The bank signed two different statements where the protocol allows one. */
+  | {
+      readonly kind: 'equivocation';
+      readonly accused: number;
+      /** @internal A statement signed by the accused. */
+      readonly first: SignedStatement;
+      /** @internal A different statement of the same type, epoch and slot, also signed by the accused. */
+      readonly second: SignedStatement;
+    }
+  /** The bank dealt an invalid header, or signed an envelope whose slice or share does not match the header. */
+  | {
+      readonly kind: 'bad-shares';
+      readonly accused: number;
+      /** @internal The slices header that the accused signed. */
+      readonly slices: SignedSlices;
+      /** @internal The accused's signed commitment to its records and statistics, for the same epoch. */
+      readonly commitment: SignedCommitment;
+      /** @internal The invalid envelope, or null if the header itself is invalid. */
+      readonly delivery: Delivery | null;
+    }
+  /**
+   * The bank dealt slices that were opened and found wrong. With `bad-slices`, they are not a valid erasure coding, do
+   * not decrypt, or contain data that it did not commit to. With `false-attestation`, it did commit to their records,
+   * but those are not the versions that it claimed to hold.
+   */
+  | {
+      readonly kind: 'bad-slices' | 'false-attestation';
+      readonly accused: number;
+      /** @internal The slices header that the accused signed. */
+      readonly slices: SignedSlices;
+      /** @internal The accused's signed commitment to its records and statistics, for the same epoch. */
+      readonly commitment: SignedCommitment;
+      /** @internal The record versions that the dealer claims to hold. The header has their digest. */
+      readonly claims: ClaimedVersions;
+      /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
+      readonly opened: readonly Slice[];
+    }
+  /** The bank signed a new-view message with a VRF proof that is invalid for the seed in the same message. */
+  | {
+      readonly kind: 'bad-proof';
+      readonly accused: number;
+      /** @internal The statement of the new-view message, signed by the accused. */
+      readonly newView: SignedStatement;
+    }
+  /**
+   * The bank cast two votes in one phase and slot, one of which is known only as part of a certificate. This kind is
+   * needed because, when votes are broadcast, it may be that no bank receives both. It is sound because every BLS key
+   * has a proof of possession, so a valid aggregate includes the signature of each honest bank that it names.
+   */
+  | {
+      readonly kind: 'contrary-vote';
+      readonly accused: number;
+      /** @internal A certificate that has the accused among its signers. */
+      readonly certificate: QuorumCertificate;
+      /** @internal The accused's vote for something else in the certificate's epoch, phase and slot. */
+      readonly vote: SignedStatement;
+    }
+  /**
+   * The bank signed a Groth16 proof that does not verify. The evidence contains only commitments, and reveals nothing
+   * about records.
+   */
+  | {
+      readonly kind: 'false-proof';
+      readonly accused: number;
+      /** The epoch in which the claim was signed. */
+      readonly epoch: number;
+      /** @internal The proof of one chunk of rows, with its public signals. */
+      readonly claim: Claim;
+      /** @internal The accused's Ed25519 signature over the claim, 64 bytes. */
+      readonly signature: Uint8Array;
+    };
 
-/**
- * Evidence of slices whose records the accused did commit to, but which are not the versions that it claimed
- * to hold.
- */
-export interface FalseAttestation extends OpenedProof {
-  /** The kind of evidence. */
-  readonly kind: 'false-attestation';
-}
+export type Equivocation = Extract<Evidence, { kind: 'equivocation' }>;
+export type BadShares = Extract<Evidence, { kind: 'bad-shares' }>;
+export type BadProof = Extract<Evidence, { kind: 'bad-proof' }>;
+export type ContraryVote = Extract<Evidence, { kind: 'contrary-vote' }>;
+export type FalseProof = Extract<Evidence, { kind: 'false-proof' }>;
+
+/** A proof against a dealer that contains everything needed to reconstruct its payload, without its kind. */
+export type OpenedProof = Omit<Extract<Evidence, { kind: 'bad-slices' | 'false-attestation' }>, 'kind'>;
+export type BadSlices = OpenedProof & { readonly kind: 'bad-slices' };
+export type FalseAttestation = OpenedProof & { readonly kind: 'false-attestation' };
 
 /** A proof that a dealer's dispersal is invalid. */
-export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
+export type SliceEvidence = Extract<Evidence, { kind: 'bad-shares' | 'bad-slices' | 'false-attestation' }>;
 
 const dealerFields = {
   accused: u16,
@@ -122,40 +166,11 @@ const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
   opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices'),
 });
 
-/**
- * Evidence of a signed new-view message with a VRF proof that is invalid for the seed in the same message.
- */
-export interface BadProof {
-  /** The kind of evidence. */
-  readonly kind: 'bad-proof';
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** @internal The statement of the new-view message, signed by the accused. */
-  readonly newView: SignedStatement;
-}
-
 /** The canonical encoding of {@link BadProof}, without its kind. */
 const badProofCodec: Codec<Omit<BadProof, 'kind'>> = struct<Omit<BadProof, 'kind'>>({
   accused: u16,
   newView: signedStatementCodec,
 });
-
-/**
- * Evidence of a signed Groth16 proof that does not verify. It contains only commitments, and reveals nothing
- * about records.
- */
-export interface FalseProof {
-  /** The kind of evidence. */
-  readonly kind: 'false-proof';
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** The epoch in which the claim was signed. */
-  readonly epoch: number;
-  /** @internal The proof of one chunk of rows, with its public signals. */
-  readonly claim: Claim;
-  /** @internal The accused's Ed25519 signature over the claim, 64 bytes. */
-  readonly signature: Uint8Array;
-}
 
 const signal = mapped(fixed(32, 'signal'), (value: bigint) => numberToBytesBE(value, 32), bytesToNumberBE);
 
@@ -172,50 +187,12 @@ const falseProofCodec: Codec<Omit<FalseProof, 'kind'>> = struct<Omit<FalseProof,
   signature: fixed(64, 'signature'),
 });
 
-/** Evidence that a bank signed two different statements where the protocol allows one. */
-export interface Equivocation {
-  /** The kind of evidence. */
-  readonly kind: 'equivocation';
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** @internal A statement signed by the accused. */
-  readonly first: SignedStatement;
-  /** @internal A different statement of the same type, epoch and slot, also signed by the accused. */
-  readonly second: SignedStatement;
-}
-
-/**
- * Evidence that a bank cast two votes in one phase and slot, one of which is known only as part of a
- * certificate. It is needed because, when votes are broadcast, it may be that no bank receives both. It is
- * sound because every BLS key has a proof of possession, so a valid aggregate includes the signature of each
- * honest bank that it names.
- */
-export interface ContraryVote {
-  /** The kind of evidence. */
-  readonly kind: 'contrary-vote';
-  /** The index of the faulty bank. */
-  readonly accused: number;
-  /** @internal A certificate that has the accused among its signers. */
-  readonly certificate: QuorumCertificate;
-  /** @internal The accused's vote for something else in the certificate's epoch, phase and slot. */
-  readonly vote: SignedStatement;
-}
-
 /** Evidence is decoded without a manifest, so the certificate uses the widest bitmap of signers. */
 const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
   accused: u16,
   certificate: certificateCodec(MAX_BANKS),
   vote: signedStatementCodec,
 });
-
-/**
- * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the bank's
- * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
- *
- * @category Receipts and evidence
- * @stable
- */
-export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
 
 type EvidenceKind = Evidence['kind'];
 
@@ -238,7 +215,7 @@ const kindCodec = oneOf(
   'kind',
 );
 
-const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Extract<Evidence, { kind: K }>, 'kind'>> } = {
+const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Evidence & { kind: K }, 'kind'>> } = {
   equivocation: equivocationCodec,
   'bad-shares': badSharesCodec,
   'bad-slices': openedProofCodec,

@@ -22,6 +22,9 @@ import type { Random } from './random.js';
  *
  * `'stand-in'` checks the circuit's relation in plain arithmetic, makes a proof with the keys' trapdoor, and
  * verifies it by making it again. That tests the protocol, but neither the circuit nor the cost of proofs.
+ *
+ * @category Simulating
+ * @experimental
  */
 export type DryRunProver =
   | 'stand-in'

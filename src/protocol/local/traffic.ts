@@ -1,4 +1,9 @@
-/** A number of messages and their total size. */
+/**
+ * A number of messages and their total size.
+ *
+ * @category Reports
+ * @experimental
+ */
 export interface Volume {
   /** The number of messages. */
   readonly messages: number;
@@ -10,6 +15,9 @@ export interface Volume {
  * The traffic of a run, in message bytes without transport headers. Every transmission counts, including
  * retransmissions and duplicates. A message that was lost or is still in flight appears in `sent` but not in
  * `received`.
+ *
+ * @category Reports
+ * @experimental
  */
 export interface Traffic {
   /** All transmissions. */

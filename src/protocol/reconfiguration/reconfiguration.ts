@@ -34,7 +34,12 @@ export type ReconfigurationError =
   /** The successor's first epoch is not the next epoch of the chain. */
   | { readonly code: 'RECONFIGURATION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
 
-/** One bank's signature on a reconfiguration. */
+/**
+ * One bank's signature on a reconfiguration.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
 export interface ReconfigurationSignature {
   /** The bank's index in the predecessor manifest. */
   readonly bank: number;

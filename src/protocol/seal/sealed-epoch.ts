@@ -18,7 +18,11 @@ export type SealedEpochError = {
 };
 
 /**
- * Everything needed to extend a chain by one epoch. It can be verified, so its source need not be trusted.
+ * The data that extends a chain by one epoch. Every `sealed` output is one. It can be verified, so its source need
+ * not be trusted.
+ *
+ * @category Manifests and seals
+ * @stable
  */
 export interface SealedEpoch {
   /** The epoch's seal. */

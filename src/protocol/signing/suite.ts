@@ -6,7 +6,12 @@ import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dispersal.js';
 
-/** Ed25519 (RFC 8032) as the protocol uses it. */
+/**
+ * Ed25519 (RFC 8032) as the protocol uses it.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface IdentityScheme {
   /** Returns a deterministic signature of 64 bytes. */
   sign(secretKey: Uint8Array, message: Uint8Array): Uint8Array;

@@ -10,7 +10,7 @@ import type { Evidence } from '../evidence/format.js';
 import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../signing/slot.js';
-import type { CheckpointOffer, HistoryRequestMessage } from './messages.js';
+import type { CheckpointOffer } from './messages.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
 
 /**
@@ -20,47 +20,37 @@ import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
  * @stable
  */
 export type Input =
-  /** The answer of `concordat/node` to a `prove` or `verify` output. */
-  | ProofAnswer
   /**
    * Starts the next epoch with these records. While an epoch is under way, it moves the bank to a later
    * `run`, and is otherwise ignored. A view in which the bank has already used its records is finished with
    * them. A host that names runs must store the records of `Bank.neededRuns` durably, before it carries out
    * the effects of this input.
    *
-   * The records are either the whole `dataset`, or `claims` against `Bank.base`. While the bank is fetching that
-   * base, it keeps the latest dataset and starts when the base has arrived.
+   * While the bank is fetching the previous epoch's table, it keeps the latest dataset and starts when that table
+   * has arrived.
    */
-  | ((
-      | {
-          /** All of the bank's records. */
-          readonly dataset: Dataset;
-          /** Not given with a dataset. */
-          readonly claims?: undefined;
-        }
-      | {
-          /** The bank's differences from its base, as `concordat/node` computes them. */
-          readonly claims: Claims;
-          /** Not given with claims. */
-          readonly dataset?: undefined;
-        }
-    ) & {
+  | {
       readonly type: 'start';
+      /** All of the bank's records. */
+      readonly dataset: Dataset;
+      /** @internal Not given with a dataset. */
+      readonly claims?: undefined;
       /**
        * The run that the records are for: a non-negative integer, by convention the scheduled or requested
        * time in Unix milliseconds. The default is 0. Only records of one run are reconciled with each other.
        */
       readonly run?: number | undefined;
-    })
+    }
   /**
-   * The answer to a `records-request` output, with the `dataset` or the `claims`. If the records are lost, it has
-   * neither, and the bank may end the epoch without a result.
+   * The answer to a `records-request` output. If the records are lost, it has no `dataset`,
+   * and the bank may end the epoch without a result.
    */
   | {
       readonly type: 'stored-records';
       readonly epoch: number;
       readonly run: number;
       readonly dataset?: Dataset | null;
+      /** @internal The records as differences from the base, in place of `dataset`. */
       readonly claims?: Claims | null;
     }
   /**
@@ -100,16 +90,54 @@ export type Input =
       readonly request: HistoryRequest;
       readonly epochs: Iterable<Uint8Array>;
     }
-  /** The answer of `concordat/node` to a `history-request` for an epoch whose seal it has deleted. */
-  | { readonly type: 'pruned'; readonly request: HistoryRequest; readonly offer: CheckpointOffer };
+  /** The inputs that only `concordat/node` sends. A host of your own has none of them. */
+  | NodeInputs[keyof NodeInputs];
 
-/** Another bank's request for the sealed epochs from a given one on. */
-export interface HistoryRequest extends HistoryRequestMessage {
+/** The inputs that only `concordat/node` sends. All are internal, so the published interface is empty. */
+interface NodeInputs {
+  /**
+   * A `start` with the bank's differences from `Bank.base` in place of a dataset. `step` throws `CLAIMS_OTHER_BASE` if
+   * they are against another base.
+   * @internal
+   */
+  readonly startWithClaims: {
+    readonly type: 'start';
+    readonly claims: Claims;
+    readonly dataset?: undefined;
+    readonly run?: number | undefined;
+  };
+  /** @internal The answer to a `prove` or `verify` output. */
+  readonly proofAnswer: ProofAnswer;
+  /** @internal The answer to a `history-request` for an epoch whose seal the node has deleted. */
+  readonly pruned: {
+    readonly type: 'pruned';
+    readonly request: HistoryRequest;
+    readonly offer: CheckpointOffer;
+  };
+}
+
+/**
+ * Another bank's request for the sealed epochs from a given one on. The host passes it back in its `history-
+ * response` input.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
+export interface HistoryRequest {
+  /** The first epoch that the requesting bank does not know to be sealed. */
+  readonly epoch: number;
+  /** A nonce of 16 bytes from the requesting bank, which the response repeats. */
+  readonly incarnation: Uint8Array;
   /** The index of the requesting bank, which alone receives the response. */
   readonly to: number;
 }
 
-/** A message for one bank. */
+/**
+ * A message that the host must send to one bank, over an authenticated and confidential link.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface OutgoingMessage {
   /** The index of the receiver. */
   readonly to: number;
@@ -117,7 +145,13 @@ export interface OutgoingMessage {
   readonly bytes: Uint8Array;
 }
 
-/** Sets timer `id` to fire `after` milliseconds from now, replacing an earlier one; `null` cancels it. */
+/**
+ * A request to set the timer `id` to fire `after` milliseconds from now, or to cancel it. It replaces an earlier
+ * timer with that id.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface TimerRequest {
   /** The id of the timer, unique within this bank. It comes back in a `timer` input. */
   readonly id: string;
@@ -206,7 +240,7 @@ export type Output =
    * signing.
    */
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
-  /** A base that this bank lacked has arrived from other banks and is stored. {@link Bank.base} may have changed. */
+  /** A base that this bank lacked has arrived from other banks and is stored. */
   | { readonly type: 'base-fetched'; readonly base: BaseSummary }
   /** Leaves of the base with this root, which hold rows of a result, were sent to a bank that lacks them. */
   | { readonly type: 'base-served'; readonly to: number; readonly root: Uint8Array; readonly leaves: number }
@@ -247,7 +281,13 @@ export type Output =
   /** A message was refused. This does not imply a fault: a link may corrupt bytes, and a peer may be slow. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
-/** The effects of one step, in the order in which a host carries them out. */
+/**
+ * The effects of one step of a state machine, in the order in which a host carries them out. `O` is the type of
+ * its events.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface StepEffects<O> {
   /**
    * Entries to append to the write-ahead log. They must be durable before any message of this step is sent.

@@ -33,7 +33,10 @@ export const proofMessageCodec: Codec<ProofMessage> = struct<ProofMessage>({
 
 /**
  * A request to the host to make or verify proofs, which takes too long for `Bank.step`. The host answers with
- * a {@link ProofAnswer} that has the same `job`, unless `view` has ended.
+ * an input that has the same `job`, unless `view` has ended.
+ *
+ * @category Hosting a bank
+ * @stable
  */
 export type ProofRequest =
   /**
@@ -67,7 +70,12 @@ export type ProofAnswer =
   /** The index of a false claim, or null if all claims hold. */
   | { readonly type: 'verified'; readonly job: string; readonly falseClaim: number | null };
 
-/** The outcome of one input's proof. It is the same at every bank that has the result. */
+/**
+ * The outcome of one input's proof. It is the same at every bank that has the result.
+ *
+ * @category Hosting a bank
+ * @stable
+ */
 export interface ProofStatus {
   /** The bank index of the input. */
   readonly bank: number;

@@ -14,7 +14,12 @@ import {
 import type { DecisionRecord } from './types.js';
 import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } from './votes.js';
 
-/** A readable summary of a decision's record. */
+/**
+ * A readable summary of a decision's record.
+ *
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionSummary extends DecisionTerms {
   /** The manifest's digest, as 64 hexadecimal digits. */
   readonly consortiumId: string;

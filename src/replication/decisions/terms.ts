@@ -182,7 +182,12 @@ export function quorumRule(percent = 67): DecisionRule {
   return { name: 'quorum', threshold: (banks) => Math.ceil((banks * percent) / 100) };
 }
 
-/** The faults that a threshold of t votes among n banks tolerates. */
+/**
+ * The faults that a threshold of t votes among n banks tolerates.
+ *
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionGuarantee {
   /** The most Byzantine banks with which no two certificates can conflict: 2t − n − 1. */
   readonly maxByzantine: number;

@@ -3,7 +3,12 @@
 import type { DecisionGuarantee, DecisionRule, DecisionTerms } from './terms.js';
 import type { ChangedVote, DecisionChoice, DecisionVote } from './votes.js';
 
-/** The question to decide. Each bank's host passes the same terms to its own bank. */
+/**
+ * The question to decide. Each bank's host passes the same terms to its own bank.
+ *
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionOptions {
   /** The decision's id, 1 to 128 bytes. It must never be reused. */
   readonly id: string;
@@ -71,7 +76,12 @@ export type DecisionOutput =
   /** A message was invalid. Its contents after the first invalid item were ignored. */
   | { readonly type: 'refused'; readonly from: number; readonly reason: string };
 
-/** The part of a decision that third parties can verify. */
+/**
+ * The part of a decision that third parties can verify.
+ *
+ * @category Decisions
+ * @experimental
+ */
 export interface DecisionRecord {
   /** The question and the voting rule. */
   readonly terms: DecisionTerms;

@@ -55,7 +55,12 @@ export interface DecisionVote {
   readonly signature: Uint8Array;
 }
 
-/** A proof of equivocation: one bank signed two different choices in the same attempt. */
+/**
+ * A proof of equivocation: one bank signed two different choices in the same attempt.
+ *
+ * @category Decisions
+ * @experimental
+ */
 export interface ChangedVote {
   /** One vote. */
   readonly first: DecisionVote;

@@ -134,7 +134,12 @@ export type EngineError =
    */
   | { readonly code: 'STATE_DIVERGED'; readonly index: number; readonly replicas: readonly number[] };
 
-/** A commitment to the replicated state at one index, on which the replicas agree. */
+/**
+ * A commitment to the replicated state at one index, on which the replicas agree.
+ *
+ * @category Auditing
+ * @experimental
+ */
 export interface Checkpoint {
   /** The index of the last payload that the state includes. */
   readonly index: number;
@@ -277,7 +282,12 @@ export class LoggingOutbox<O> extends Outbox<O> {
   }
 }
 
-/** An engine's current role, view and indexes. */
+/**
+ * An engine's current role, view and indexes.
+ *
+ * @category Running a replica
+ * @experimental
+ */
 export interface EngineStatus {
   /** The replica's role. It is `electing` during an election or a view change. */
   readonly role: 'leader' | 'follower' | 'electing';

@@ -89,7 +89,12 @@ export type ReplicaOutput =
    */
   | Exclude<EngineOutput, Record<'type', 'committed' | 'behind'>>;
 
-/** A replica's current position, in addition to its engine's. */
+/**
+ * A replica's current position, in addition to its engine's.
+ *
+ * @category Running a replica
+ * @experimental
+ */
 export interface ReplicaStatus extends EngineStatus {
   /** The index of the last executed entry. */
   readonly applied: number;

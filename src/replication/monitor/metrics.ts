@@ -195,7 +195,12 @@ export class ReplicationMetrics {
   }
 }
 
-/** An aspect of a replica's health. */
+/**
+ * An aspect of a replica's health.
+ *
+ * @category Running a replica
+ * @experimental
+ */
 export type HealthFactor =
   | 'leader'
   | 'state'

@@ -3,19 +3,7 @@ import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
-export interface OperationStore {
-  /** Returns the value under a name, or null. The caller may keep the bytes but must not modify them. */
-  get(name: string): Uint8Array | null;
-  /**
-   * Returns up to `limit` names in the range [`from`, `to`), ascending. Both bounds are in the same folder.
-   */
-  names(from: string, to: string, limit: number): readonly string[];
-  /**
-   * Applies the changes atomically; a null value deletes its name. If it throws, or the process dies during it,
-   * nothing has changed. See {@link ReplicaStore.sync} for when they are durable.
-   */
-  transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
-}
+export type OperationStore = Pick<ReplicaStore, 'get' | 'names' | 'transact'>;
 
 /**
  * An append-only log in a {@link ReplicaStore}. Each call is one transaction of that store.
@@ -40,7 +28,18 @@ export interface DurableEntries {
  * @category Stores
  * @experimental
  */
-export interface ReplicaStore extends OperationStore {
+export interface ReplicaStore {
+  /** Returns the value under a name, or null. The caller may keep the bytes but must not modify them. */
+  get(name: string): Uint8Array | null;
+  /**
+   * Returns up to `limit` names in the range [`from`, `to`), ascending. Both bounds are in the same folder.
+   */
+  names(from: string, to: string, limit: number): readonly string[];
+  /**
+   * Applies the changes atomically; a null value deletes its name. If it throws, or the process dies during it,
+   * nothing has changed. See {@link ReplicaStore.sync} for when they are durable.
+   */
+  transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
   /** The store's size on disk in bytes, if known. */
   readonly bytes?: number | undefined;
   /** Returns the log with this name, which is empty at first. */

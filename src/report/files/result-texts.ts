@@ -5,11 +5,9 @@ import type { FieldDecision } from '../../data/outcome/decide.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { BadRow } from '../../sources/table/table-error.js';
-import type { ReconcileOutcome } from '../model/dry-run-report.js';
+import type { NamedExplanation } from '../model/outcome-details.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutralise } from './formats.js';
-
-type ExplainedDecision = ReconcileOutcome['explanations'][number];
 
 /** The treatment of cells that a spreadsheet would run as formulas. */
 export interface CellStyle {
@@ -38,7 +36,7 @@ export function* rejectsCsv(
  * Generates `explain.jsonl`: one JSON object for each explanation, sorted by key and field. Values are
  * written as in reconciled.csv.
  */
-export function* explainJsonl(schema: Schema, explanations: readonly ExplainedDecision[]): Generator<string> {
+export function* explainJsonl(schema: Schema, explanations: readonly NamedExplanation[]): Generator<string> {
   const sorted = sortedExplanations(schema, explanations);
   for (const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } of sorted) {
     const declared = schema.fields.find(({ name }) => name === field);
@@ -57,10 +55,7 @@ export interface ContestedField extends Omit<FieldDecision, 'value'> {
 /**
  * Returns the decided fields of disputed keys on which some bank dissented, in the order of explain.jsonl.
  */
-export function contestedFields(
-  schema: Schema,
-  explanations: readonly ExplainedDecision[],
-): ContestedField[] {
+export function contestedFields(schema: Schema, explanations: readonly NamedExplanation[]): ContestedField[] {
   const contested = explanations.filter((each) => each.class === 'disputed' && each.dissenters.length > 0);
   return sortedExplanations(schema, contested).map((each) => {
     const { key, field, value, rule, supporters, dissenters, margin } = each;
@@ -69,7 +64,7 @@ export function contestedFields(
   });
 }
 
-function sortedExplanations(schema: Schema, explanations: readonly ExplainedDecision[]): ExplainedDecision[] {
+function sortedExplanations(schema: Schema, explanations: readonly NamedExplanation[]): NamedExplanation[] {
   const place = new Map(schema.fields.map(({ name }, f) => [name, f]));
   return [...explanations].sort(
     (a, b) => compareKeyText(a.key, b.key) || (place.get(a.field) ?? 0) - (place.get(b.field) ?? 0),

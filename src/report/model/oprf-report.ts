@@ -2,7 +2,12 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/terms.js';
 
-/** The OPRF evaluations that preceded an epoch under the `private` profile. */
+/**
+ * The OPRF evaluations that preceded an epoch under the `private` profile.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface OprfReport {
   /** The number of servers (banks with a share of the OPRF key) needed for one OPRF output: 2f + 1. */
   readonly threshold: number;

@@ -2,12 +2,16 @@
 // outcome's digests and values into names and texts. The renderers in the sibling folders read only these models.
 
 import type { Totals } from '../../data/outcome/outcome.js';
-import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
-/** The state of a bank after an epoch, as the honest banks see it. {@link BankReport.state} explains the values. */
+/**
+ * The state of a bank after an epoch, as the honest banks see it. {@link BankReport.state} explains the values.
+ *
+ * @category Reports
+ * @stable
+ */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
 
 /**
@@ -68,7 +72,12 @@ export interface KeyCounts extends Totals {
   readonly total: number;
 }
 
-/** A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs. */
+/**
+ * A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface SuspicionReport {
   /** The name of the suspect. */
   readonly bank: string;
@@ -78,7 +87,12 @@ export interface SuspicionReport {
   readonly by: readonly string[];
 }
 
-/** A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows. */
+/**
+ * A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface DifferenceReport {
   /**
    * The name of the bank: one whose records a leader could not use, or a leader that differs from more than f
@@ -120,7 +134,7 @@ export interface StatisticsReport {
   readonly outliers: readonly {
     readonly bank: string;
     readonly field: string;
-    readonly figure: OutlierFigure;
+    readonly figure: 'count' | 'mean';
   }[];
 }
 
@@ -289,6 +303,9 @@ export interface SimulationReport extends Report {
 /**
  * A group of messages with the same type, sender, receiver and sending time. Times are in milliseconds since
  * the epoch began.
+ *
+ * @category Reports
+ * @stable
  */
 export interface Flow {
   /** The message type. */

@@ -1,7 +1,12 @@
 // The result of a sweep, and the search for its break-even points.
 import type { Profile } from '../../protocol/config/parameters.js';
 
-/** The settings of one run of a sweep. They mean the same as the options of `simulate`. */
+/**
+ * The settings of one run of a sweep. They mean the same as the options of `simulate`.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface SweepPoint {
   /** The number of banks. */
   readonly banks: number;
@@ -61,7 +66,12 @@ export type NumericAxis = (typeof NUMERIC_AXES)[number];
 export const BASELINES = ['naiveBytes', 'naiveCompressedBytes', 'hubBytes'] as const;
 export type Baseline = (typeof BASELINES)[number];
 
-/** A break-even point, given as the two neighbouring measured points between which it lies. Nothing is interpolated. */
+/**
+ * A break-even point, given as the two neighbouring measured points between which it lies. Nothing is interpolated.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface BreakEven {
   /** The member of a row with which the sum of `bytes` and `oprfBytes` is compared. */
   readonly baseline: 'naiveBytes' | 'naiveCompressedBytes' | 'hubBytes';

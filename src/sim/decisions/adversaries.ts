@@ -11,7 +11,7 @@ export const DECISION_ADVERSARIES = [
   'hoard',
   'forge',
   'flood',
-] as const;
+] as const satisfies readonly DecisionAdversary[];
 
 /**
  * The strategy of a Byzantine voter. A decision runs in attempts, each with one or more rounds of votes.
@@ -25,7 +25,7 @@ export const DECISION_ADVERSARIES = [
  * @category Adversaries
  * @experimental
  */
-export type DecisionAdversary = (typeof DECISION_ADVERSARIES)[number];
+export type DecisionAdversary = 'silent' | 'change-vote' | 'two-faced' | 'hoard' | 'forge' | 'flood';
 
 /**
  * The Byzantine voters of a run. They share their keys, and instantly see every vote that an honest bank

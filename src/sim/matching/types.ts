@@ -16,7 +16,7 @@ export const MATCHING_ADVERSARIES = [
   'withhold-signature',
   'two-results',
   'block-close',
-] as const;
+] as const satisfies readonly MatchingAdversary[];
 
 /**
  * The strategy of a Byzantine party in bilateral matching.
@@ -30,7 +30,13 @@ export const MATCHING_ADVERSARIES = [
  * @category Adversaries
  * @experimental
  */
-export type MatchingAdversary = (typeof MATCHING_ADVERSARIES)[number];
+export type MatchingAdversary =
+  | 'silent'
+  | 'change-rows'
+  | 'flood'
+  | 'withhold-signature'
+  | 'two-results'
+  | 'block-close';
 
 /**
  * The options of {@link simulateMatching}.
@@ -64,7 +70,7 @@ export interface SimulatedParty {
   readonly name: string;
   /** The party's strategy, or null if it is honest. */
   readonly adversary: MatchingAdversary | null;
-  /** The party's confirmed results. Its rows for all other members stay open. */
+  /** @internal The party's confirmed results. Its rows for all other members stay open. */
   readonly outcomes: readonly PairOutcome[];
   /** @internal The end of the period at this party, with all that receipts need. It is null if the party saw none. */
   readonly end: PeriodEnd | null;

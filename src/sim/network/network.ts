@@ -25,7 +25,12 @@ export interface Partition {
   readonly groups: readonly (readonly number[])[];
 }
 
-/** An initial period of asynchrony, in which Δ does not hold and messages can be lost permanently. */
+/**
+ * An initial period of asynchrony, in which Δ does not hold and messages can be lost permanently.
+ *
+ * @category Networks
+ * @stable
+ */
 export interface Instability {
   /** The time from which new transmissions are no longer affected, in milliseconds. */
   readonly untilMs: number;

@@ -18,7 +18,12 @@ import {
   runConsortium,
 } from './run.js';
 
-/** The size of a generated table of payments, and the errors in the banks' copies of it. */
+/**
+ * The size of a generated table of payments, and the errors in the banks' copies of it.
+ *
+ * @category Test data
+ * @stable
+ */
 export interface DataOptions {
   /** The number of records in the generated table; 1000 by default. */
   readonly records?: number;
@@ -33,7 +38,12 @@ export interface DataOptions {
   readonly noise?: number;
 }
 
-/** The options that only a simulation on generated data has. */
+/**
+ * The options that only a simulation on generated data has.
+ *
+ * @category Simulating
+ * @stable
+ */
 export interface GeneratedOptions extends DataOptions {
   /** The number n of banks, from 1 to 256; 7 by default. */
   readonly banks?: number;

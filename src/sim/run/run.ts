@@ -28,7 +28,12 @@ import {
   networkPreset,
 } from '../network/presets.js';
 
-/** The options that every simulation takes beyond those of a dry run. */
+/**
+ * The options of a simulation that choose its network, and how naive broadcast is measured on it.
+ *
+ * @category Networks
+ * @stable
+ */
 export interface NetworkOptions {
   /** The network: the name of a built-in one, or a model of your own. The default is `synchronous`. */
   readonly network?: NetworkPreset | NetworkModel;

@@ -20,8 +20,13 @@ import { type DatasetsRunOptions, planDatasetsRun } from './datasets-run.js';
 import { type GeneratedOptions, type GeneratedRunOptions, planGeneratedRun } from './generated-run.js';
 import { type NetworkOptions, type Run, runConsortium } from './run.js';
 
-/** The settings of the simulated consortium and its network. */
-interface ConsortiumSettings extends NetworkOptions {
+/**
+ * The settings of the simulated consortium and its network, which every simulation takes whatever its data.
+ *
+ * @category Simulating
+ * @stable
+ */
+export interface ConsortiumSettings extends NetworkOptions {
   /** The number f of Byzantine banks to tolerate. The default is the most that n banks allow, ⌊(n − 1)/3⌋. */
   readonly faults?: number;
   /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */

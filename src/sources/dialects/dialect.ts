@@ -76,7 +76,7 @@ export interface Dialect {
    * The way debits are marked, by field name: a separate column of debits (the field's own column then has
    * the credits), or an indicator column. An ordinary debit becomes a negative number.
    */
-  readonly debits: Readonly<Record<string, Debits>>;
+  readonly debits: Readonly<Record<string, string | DebitMarks>>;
   /**
    * The meaning of a minus, in any notation, in the fields under `debits`. With `reversal`, it marks a refund
    * or another reversal. With `debit` or `credit`, ordinary amounts of that side have it, and an amount with the
@@ -160,7 +160,12 @@ export interface Dialect {
   readonly where: readonly string[];
 }
 
-/** A column of debit/credit indicators, such as `D` and `C`, or `S` and `H`. */
+/**
+ * A column of debit/credit indicators, such as `D` and `C`, or `S` and `H`.
+ *
+ * @category Formats
+ * @experimental
+ */
 export interface DebitMarks {
   /** The name of the indicator column. */
   readonly column: string;

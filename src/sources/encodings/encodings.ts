@@ -23,12 +23,52 @@ const LEGACY = [
 ] as const;
 
 /** The text encodings that a dialect may declare. */
-export const ENCODINGS = ['utf-8', 'utf-16', 'utf-16le', 'utf-16be', ...LEGACY] as const;
+export const ENCODINGS = [
+  'utf-8',
+  'utf-16',
+  'utf-16le',
+  'utf-16be',
+  ...LEGACY,
+] as const satisfies readonly Encoding[];
 /**
- * One of {@link ENCODINGS}. `utf-16` requires a byte-order mark. `iso-8859-1` is read as windows-1252, which
- * has printable characters in place of the C1 controls.
+ * A text encoding that a dialect may declare. `utf-16` requires a byte-order mark. `iso-8859-1` is read as
+ * windows-1252, which has printable characters in place of the C1 controls.
+ *
+ * @category Formats
+ * @experimental
  */
-export type Encoding = (typeof ENCODINGS)[number];
+export type Encoding =
+  | 'utf-8'
+  | 'utf-16'
+  | 'utf-16le'
+  | 'utf-16be'
+  | 'windows-1252'
+  | 'iso-8859-1'
+  | 'iso-8859-2'
+  | 'iso-8859-15'
+  | 'windows-1250'
+  | 'windows-1251'
+  | 'windows-1253'
+  | 'windows-1254'
+  | 'windows-1257'
+  | 'shift_jis'
+  | 'euc-jp'
+  | 'euc-kr'
+  | 'big5'
+  | 'gb18030'
+  | 'ibm437'
+  | 'ibm737'
+  | 'ibm775'
+  | 'ibm850'
+  | 'ibm852'
+  | 'ibm855'
+  | 'ibm857'
+  | 'ibm858'
+  | 'ibm860'
+  | 'ibm861'
+  | 'ibm863'
+  | 'ibm865'
+  | 'ibm866';
 
 /** An encoding other than UTF-8 and UTF-16, which has no byte-order mark. */
 export type LegacyEncoding = (typeof LEGACY)[number];

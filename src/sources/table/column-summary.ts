@@ -7,7 +7,12 @@ import type { Dialect } from '../dialects/dialect.js';
 /** The number of sample cells kept for each column. */
 const SAMPLES = 3;
 
-/** A sample cell, with its original text and its parsed value. */
+/**
+ * A sample cell, with its original text and its parsed value.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface CellSample {
   /** The physical line, from 1. */
   readonly line: number;
@@ -17,7 +22,12 @@ export interface CellSample {
   readonly value: string;
 }
 
-/** A summary of how one column of a file was read. */
+/**
+ * A summary of how one column of a file was read.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface ColumnSummary {
   /** The field's name. */
   readonly field: string;

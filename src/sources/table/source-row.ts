@@ -41,7 +41,12 @@ export interface ClosingBalance {
   readonly amount: bigint;
 }
 
-/** The name, header and notices of a table. */
+/**
+ * The name, header and notices of a table.
+ *
+ * @category Reading
+ * @experimental
+ */
 export interface TableInfo {
   /** The name of the table in errors and notices. It never contains a password. */
   readonly name: string;

@@ -1,6 +1,11 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** A cell that is invalid for its field. */
+/**
+ * A cell that is invalid for its field.
+ *
+ * @category Errors
+ * @experimental
+ */
 export interface BadCell {
   /** The trimmed header of its column. */
   readonly column: string;

@@ -8,10 +8,15 @@
 import { dayNumber } from '../date.js';
 
 /** The names of the built-in calendars. */
-export const CALENDAR_NAMES = ['TARGET', 'FederalReserve'] as const;
+export const CALENDAR_NAMES = ['TARGET', 'FederalReserve'] as const satisfies readonly CalendarName[];
 
-/** The name of a built-in calendar. */
-export type CalendarName = (typeof CALENDAR_NAMES)[number];
+/**
+ * The name of a built-in calendar of business days, which covers the years 2002 to 2060.
+ *
+ * @category Matching rules
+ * @experimental
+ */
+export type CalendarName = 'TARGET' | 'FederalReserve';
 
 /** The first year of the built-in calendars. TARGET has had its present closing days since then. */
 export const FIRST_CALENDAR_YEAR = 2002;

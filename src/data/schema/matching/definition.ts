@@ -4,18 +4,22 @@ import * as v from 'valibot';
 import { isPlainObject, plainObject } from '../normalise-json.js';
 import { CALENDAR_NAMES, type CalendarName } from './calendars.js';
 
-/** The bounds on the difference of two numbers. Either bound suffices. */
-interface NumberBounds {
+/**
+ * The difference that is accepted between the two parties' values of one field. Bounds are included.
+ * If `absolute` and `relative` are both given, either suffices.
+ *
+ * @category Matching rules
+ * @experimental
+ */
+export interface ToleranceDefinition {
   /** The largest difference, as decimal text. */
   readonly absolute?: string;
   /** The largest difference as a share of the larger magnitude, such as `'0.01'`. It is below 1. */
   readonly relative?: string;
-}
-
-/** The difference that is accepted between the two parties' values of one field. Bounds are included. */
-export interface ToleranceDefinition extends NumberBounds {
   /** Bounds by size. The first tier whose `upTo` is not below the larger magnitude applies; the last has none. */
-  readonly tiers?: readonly (NumberBounds & { readonly upTo?: string })[];
+  readonly tiers?: readonly (Pick<ToleranceDefinition, 'absolute' | 'relative'> & {
+    readonly upTo?: string;
+  })[];
   /** The largest distance of two dates in calendar days. */
   readonly days?: number;
   /** The largest distance of two dates in business days of the rules' `calendar`. */
@@ -26,7 +30,12 @@ export interface ToleranceDefinition extends NumberBounds {
   readonly ifBothFilled?: boolean;
 }
 
-/** One pass of the matcher. It has either `key` or `equal`. */
+/**
+ * One pass of the matcher. It has either `key` or `equal`.
+ *
+ * @category Matching rules
+ * @experimental
+ */
 export interface PassDefinition {
   /** The name of the pass in reports. The default is `pass N`. */
   readonly name?: string;
@@ -44,7 +53,12 @@ export interface PassDefinition {
   readonly group?: string;
 }
 
-/** The rules by which two parties match their rows. Each string that is not a value names a field. */
+/**
+ * The rules by which two parties match their rows. Each string that is not a value names a field.
+ *
+ * @category Matching rules
+ * @experimental
+ */
 export interface MatchingDefinition {
   /** The field that names the other party. Two parties do not need it. */
   readonly counterparty?: string;

@@ -51,7 +51,12 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
   throw new ConcordatError<ReceiptError>({ code, reason }, reason);
 }
 
-/** The claim that a result makes about a key, as a receipt's JSON has it. */
+/**
+ * The claim that a result makes about a key, as a receipt's JSON has it.
+ *
+ * @category Receipts and evidence
+ * @stable
+ */
 export type ReceiptClaim =
   /**
    * The key has a row. `row` holds the text of each field by name, or null for an empty field. Undecided

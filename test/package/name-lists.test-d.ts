@@ -1,0 +1,30 @@
+// A public union of names is written out, so that editors and the reference show its members. The compiler checks that
+// the list behind it has no other name, and these tests that it lacks none.
+import { expectTypeOf, it } from 'vitest';
+import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
+import type { CALENDAR_NAMES, CalendarName } from '../../src/data/schema/matching/calendars.js';
+import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/open-items.js';
+import type { MATCH_KINDS, MatchKind } from '../../src/matching/types.js';
+import type {
+  PROFILES,
+  Profile,
+  STATISTICS_MODES,
+  StatisticsMode,
+} from '../../src/protocol/config/parameters.js';
+import type { CLASSIFICATIONS, Classification } from '../../src/protocol/config/roles.js';
+import type { DECISION_ADVERSARIES, DecisionAdversary } from '../../src/sim/decisions/adversaries.js';
+import type { MATCHING_ADVERSARIES, MatchingAdversary } from '../../src/sim/matching/types.js';
+import type { ENCODINGS, Encoding } from '../../src/sources/encodings/encodings.js';
+
+it('every list of names has all members of its public union', () => {
+  expectTypeOf<(typeof NAMED_STEPS)[number]>().toEqualTypeOf<Extract<NormaliseStep, string>>();
+  expectTypeOf<(typeof CALENDAR_NAMES)[number]>().toEqualTypeOf<CalendarName>();
+  expectTypeOf<(typeof BREAK_KINDS)[number]>().toEqualTypeOf<MatchBreakKind>();
+  expectTypeOf<(typeof MATCH_KINDS)[number]>().toEqualTypeOf<MatchKind>();
+  expectTypeOf<(typeof PROFILES)[number]>().toEqualTypeOf<Profile>();
+  expectTypeOf<(typeof STATISTICS_MODES)[number]>().toEqualTypeOf<StatisticsMode>();
+  expectTypeOf<(typeof CLASSIFICATIONS)[number]>().toEqualTypeOf<Classification>();
+  expectTypeOf<(typeof DECISION_ADVERSARIES)[number]>().toEqualTypeOf<DecisionAdversary>();
+  expectTypeOf<(typeof MATCHING_ADVERSARIES)[number]>().toEqualTypeOf<MatchingAdversary>();
+  expectTypeOf<(typeof ENCODINGS)[number]>().toEqualTypeOf<Encoding>();
+});
