@@ -140,6 +140,32 @@ describe('in a strict project of somebody else, declarations of packages checked
   );
 });
 
+it('lets a project import the types of explanations, changes and loggers, typed by its schema', () => {
+  const program = `
+    import { defineSchema, type Explanation, type ReconcileResult } from 'concordat';
+    import type { CompleteEpoch, Logger, OpenBankOptions, RowChange } from 'concordat/node';
+
+    const schema = defineSchema({
+      name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } },
+    });
+    type Ids = typeof schema;
+    declare const result: ReconcileResult<Ids>;
+    declare const epoch: CompleteEpoch<Ids>;
+
+    const explanation: Explanation<Ids> = result.explanations[0]!;
+    const id: bigint = explanation.key.id;
+    const changes: AsyncIterable<RowChange<Ids>> = epoch.changes;
+    const logger: Logger = console;
+    const options: OpenBankOptions<Ids> = { config: 'node.json', logger };
+
+    // @ts-expect-error: the key is a bigint.
+    const change: RowChange<Ids> = { before: null, after: { id: '1' } };
+    // @ts-expect-error: a logger needs all four levels.
+    const partial: Logger = { info() {} };
+  `;
+  expect(typeErrors(project, [project.write('named-types.ts', program)], CONSUMERS.nodenext!)).toEqual([]);
+});
+
 it('passes the tests of row types with the packed declarations', () => {
   const tests = textOf('test/data/schema/row-types.test-d.ts')
     .replace('../../../src/index.js', 'concordat')

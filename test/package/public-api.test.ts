@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
+  ambiguityProblems,
   budgetProblems,
   exampleProblems,
   publicDeclarations,
   stabilityProblems,
   tagProblems,
 } from '../../tools/api/rules.js';
-import { readSurfaces, type Surface, unexportedBehind } from '../../tools/api/surface.js';
+import { type Declaration, readSurfaces, type Surface, unexportedBehind } from '../../tools/api/surface.js';
 import { build, ROOT } from '../cli/built.js';
 import { SamplePackage } from './sample-package.js';
 
@@ -20,8 +21,12 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 450 in all', () => {
+  it('has at most 55 names in the root and 450 in all, and at most 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
+  });
+
+  it('gives each name one meaning', () => {
+    expect(ambiguityProblems(surfaces)).toEqual([]);
   });
 
   it('gives every name one stability and a described category', () => {
@@ -138,6 +143,30 @@ describe('the rules for the public API', () => {
 
   it('do not accept an example that promises no output', () => {
     expect(exampleProblems(surfaces[0]!)).toEqual([expect.stringMatching(/^silent needs an @example/)]);
+  });
+
+  it('allow exactly 30 types that cannot be imported', () => {
+    const leaky = surfaces[0]!.exports.get('Leaky')!;
+    const hidden = [...leaky.mentions][0]!;
+    const hiding = (length: number): Surface => {
+      const mentions = new Set(
+        Array.from({ length }, () => ({ ...hidden, mentions: new Set<Declaration>() })),
+      );
+      return { name: 'sample', docstring: '', exports: new Map([['Leaky', { ...leaky, mentions }]]) };
+    };
+    expect(budgetProblems([hiding(30)])).toEqual([]);
+    expect(budgetProblems([hiding(31)])).toEqual([
+      'public signatures use 31 types that cannot be imported, more than 30',
+    ]);
+  });
+
+  it('find a name with two meanings, even if one is not exported, and accept a re-export', () => {
+    expect(ambiguityProblems(surfaces)).toEqual([]);
+    const namesake = { ...surfaces[0]!.exports.get('Trial')!, name: 'Hidden', file: 'src/third.ts' };
+    const third = { name: 'sample/third', docstring: '', exports: new Map([['Hidden', namesake]]) };
+    expect(ambiguityProblems([...surfaces, third])).toEqual([
+      'Hidden has several meanings: in src/third.ts and src/other.ts',
+    ]);
   });
 
   it('allow exactly the budgets', () => {

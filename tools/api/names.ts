@@ -1,6 +1,7 @@
 // `npm run api:names [-- ENTRY…]`: counts the public names of each entry point, and prints what breaks the rules. For
 // the entry points that are named, such as `concordat/sim`, it also lists the names and the unexported types behind them.
 import {
+  ambiguityProblems,
   budgetProblems,
   exampleProblems,
   publicDeclarations,
@@ -38,4 +39,5 @@ for (const surface of surfaces) {
 }
 const all = publicDeclarations(surfaces);
 console.log(`total: ${all.size} names, ${unexportedBehind(all).length} unexported types`);
-for (const problem of budgetProblems(surfaces)) console.log(`  ${problem}`);
+for (const problem of [...budgetProblems(surfaces), ...ambiguityProblems(surfaces)])
+  console.log(`  ${problem}`);

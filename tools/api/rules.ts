@@ -1,11 +1,17 @@
 // The rules for the public API: its size, its tags and its examples. CONTRIBUTING.md explains them.
-import type { Declaration, Surface } from './surface.js';
+import { type Declaration, type Surface, unexportedBehind } from './surface.js';
 
 /** The most names that the root entry point may export. Most are the types of its few functions. */
 const MAX_ROOT_NAMES = 55;
 
 /** The most names in all. */
 const MAX_NAMES = 450;
+
+/**
+ * The most declarations that public signatures may mention although no entry point exports them. The allowance is for
+ * types that only the compiler needs, such as those that infer a row from a schema.
+ */
+const MAX_UNEXPORTED = 30;
 
 /** The main names of each subpath, which need an example. In the root, every function and class needs one. */
 const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
@@ -41,10 +47,26 @@ const stabilityOf = ({ docstring }: Declaration): string[] => [
 export function budgetProblems(surfaces: readonly Surface[]): string[] {
   const problems: string[] = [];
   const inRoot = surfaces.find(isRoot)?.exports.size ?? 0;
-  const total = publicDeclarations(surfaces).size;
+  const all = publicDeclarations(surfaces);
+  const unexported = unexportedBehind(all).length;
   if (inRoot > MAX_ROOT_NAMES) problems.push(`the root has ${inRoot} names, more than ${MAX_ROOT_NAMES}`);
-  if (total > MAX_NAMES) problems.push(`the package has ${total} names, more than ${MAX_NAMES}`);
+  if (all.size > MAX_NAMES) problems.push(`the package has ${all.size} names, more than ${MAX_NAMES}`);
+  if (unexported > MAX_UNEXPORTED)
+    problems.push(
+      `public signatures use ${unexported} types that cannot be imported, more than ${MAX_UNEXPORTED}`,
+    );
   return problems;
+}
+
+/** Returns a message for each name that two declarations share, if both are public or behind a public signature. */
+export function ambiguityProblems(surfaces: readonly Surface[]): string[] {
+  const all = publicDeclarations(surfaces);
+  const files = new Map<string, string[]>();
+  for (const { name, file } of [...all, ...unexportedBehind(all)])
+    files.set(name, [...(files.get(name) ?? []), file]);
+  return [...files]
+    .filter(([, declaring]) => declaring.length > 1)
+    .map(([name, declaring]) => `${name} has several meanings: in ${declaring.join(' and ')}`);
 }
 
 /** Returns a message for each missing or contradictory tag in one entry point among `all`. */
