@@ -58,7 +58,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * earlier one, never as a `Dataset`. If it fails for `epochs.gatherMs`, the bank sits the period out.
    */
   readonly records?:
-    | ((request: RecordsRequest) => OwnRecords<S, R> | PromiseLike<BankRecords<S, R>>)
+    | ((request: RecordsRequest) => OwnRecords<S, R> | PromiseLike<OwnRecords<S, R>>)
     | undefined;
   /**
    * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
