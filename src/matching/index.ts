@@ -18,6 +18,7 @@ export type {
 } from '../data/schema/matching/definition.js';
 export {
   type Match,
+  type MatchOptions,
   type MatchResult,
   type MatchSuggestion,
   match,

@@ -75,6 +75,21 @@ export interface MatchResult<R> {
 }
 
 /**
+ * The options of {@link match}.
+ *
+ * @category Matching rows
+ * @experimental
+ */
+export interface MatchOptions<S extends Schema = Schema> {
+  /** A schema with `matching`. */
+  readonly rules: S;
+  /** Our rows with the other party. */
+  readonly ours: Iterable<RowInput<S>>;
+  /** The other party's rows with us, as that party has booked them. */
+  readonly theirs: Iterable<RowInput<S>>;
+}
+
+/**
  * Matches two parties' rows under the `matching` rules of a schema. The result contains the objects that were given.
  * It does not depend on their order, and the other party gets the same matches from its side.
  *
@@ -104,14 +119,7 @@ export interface MatchResult<R> {
  * @category Matching rows
  * @experimental
  */
-export function match<S extends Schema>(options: {
-  /** A schema with `matching`. */
-  readonly rules: S;
-  /** Our rows with the other party. */
-  readonly ours: Iterable<RowInput<S>>;
-  /** The other party's rows with us, as that party has booked them. */
-  readonly theirs: Iterable<RowInput<S>>;
-}): MatchResult<RowInput<S>> {
+export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<RowInput<S>> {
   const schema = options?.rules;
   if (!Array.isArray(schema?.fields))
     optionError('rules', 'is not a schema from defineSchema or parseSchema');
