@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { Application, LogLevel, TSConfigReader } from 'typedoc';
+import { Application, DefaultTheme, LogLevel, TSConfigReader } from 'typedoc';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
@@ -100,6 +100,78 @@ describe('the check of properties', () => {
       'Table.bareSize',
       'Table.bareSize.__type.bareWidth',
     ]);
+  });
+});
+
+const SHOP = `
+/**
+ * Opens shops. It has more to say.
+ * @module shop
+ */
+
+/** What all options have. */
+export interface CommonOptions {
+  /** The seed of the run. */
+  seed?: number;
+}
+/** The options of a shop. */
+export interface OpenOptions extends CommonOptions {
+  /** The name on the door. */
+  title: string;
+}
+/**
+ * Opens a shop.
+ * @example open({ title: 'north' })
+ * @category Shops
+ */
+export function open(options: OpenOptions): void {}
+/**
+ * Closes a shop.
+ * @category Shops
+ */
+export function close(): void {}
+`;
+
+describe('the pages of a sample package', () => {
+  const textOfPage = (name: string): string =>
+    readFileSync(join(folder, 'shop/site', name), 'utf8')
+      .replaceAll(/<[^>]*>/g, ' ')
+      .replaceAll(/\s+/g, ' ');
+
+  beforeAll(async () => {
+    write('shop/package.json', '{ "name": "shop", "type": "module" }');
+    const options = {
+      entryPoints: [write('shop/index.ts', SHOP)],
+      alwaysCreateEntryPointModule: true,
+      readme: write('shop/README.md', '# Shop\n\nIt sells `things`.\n\nIt has a history.\n'),
+      tsconfig: write('shop/tsconfig.json', '{ "compilerOptions": { "noLib": true, "types": [] } }'),
+      plugin: [plugin('landing-page.mjs')],
+      theme: 'sample',
+      highlightLanguages: ['typescript' as const],
+      skipErrorChecking: true,
+      logLevel: LogLevel.None,
+    };
+    const app = await Application.bootstrapWithPlugins(options, [new TSConfigReader()]);
+    const { ReferenceContext } = await import(plugin('reference-context.mjs'));
+    app.renderer.defineTheme(
+      'sample',
+      class extends DefaultTheme {
+        override ContextClass = ReferenceContext;
+      },
+    );
+    await app.generateDocs((await app.convert())!, join(folder, 'shop/site'));
+  });
+
+  it('begin with the entry points and their names that have examples, after the first paragraph of the README', () => {
+    expect(textOfPage('index.html')).toContain(
+      'It sells things . API reference import from what it is for start with shop Opens shops. open About shop It has a history.',
+    );
+  });
+
+  it('show the options of a function on its page, the required first and the inherited too', () => {
+    expect(textOfPage('functions/shop.open.html')).toContain(
+      'title : string required The name on the door. seed ?: number The seed of the run.',
+    );
   });
 });
 

@@ -90,5 +90,6 @@ function arrangeCategories(project, kindOrder) {
   }
 }
 
-const hasExample = (reflection) =>
+/** Returns whether a name, or the declaration that it re-exports, has an example. */
+export const hasExample = (reflection) =>
   commentsOf(targetOf(reflection)).some((comment) => comment.getTag('@example') !== undefined);

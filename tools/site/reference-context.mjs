@@ -1,5 +1,5 @@
 // The parts of the site's theme that render the API reference: stability badges, the line that says how to import a
-// name, and the one-sentence summaries in a module's index.
+// name, the options of a function, and the one-sentence summaries in a module's index.
 import { DefaultThemeRenderContext, JSX, ReflectionKind } from 'typedoc';
 import { commentsOf, targetOf, UNEXPORTED } from './modules.mjs';
 
@@ -15,7 +15,7 @@ export class ReferenceContext extends DefaultThemeRenderContext {
   constructor(...args) {
     super(...args);
     // The partials are properties of the instance, so they cannot be overridden as methods.
-    const { header, reflectionFlags } = this;
+    const { header, reflectionFlags, typeDetailsIfUseful } = this;
     this.header = (page) => element(JSX.Fragment, null, header(page), importHint(this, page.model));
     this.reflectionFlags = (reflection) =>
       element(
@@ -24,6 +24,7 @@ export class ReferenceContext extends DefaultThemeRenderContext {
         reflectionFlags(reflection),
         !reflection.isSignature() && badge(reflection),
       );
+    this.typeDetailsIfUseful = (owner, type) => optionList(this, owner) ?? typeDetailsIfUseful(owner, type);
     this.moduleMemberSummary = (member) => indexEntry(this, member);
   }
 }
@@ -52,6 +53,29 @@ function importHint(context, model) {
     .flatMap(({ children = [] }) => children.filter((child) => targetOf(child) === exported))
     .map(({ name, parent }) => element('code', null, `${keyword} { ${name} } from '${parent.name}';`));
   return element('p', { class: 'imports' }, statements);
+}
+
+/** Renders the members of a parameter whose type is an interface named `…Options`, including the inherited ones. */
+function optionList(context, parameter) {
+  const options = parameter.isParameter() ? parameter.type?.reflection : undefined;
+  if (!options?.kindOf(ReflectionKind.Interface) || !options.name.endsWith('Options')) return undefined;
+  const members = options.children.toSorted((a, b) => a.flags.isOptional - b.flags.isOptional);
+  return element(
+    'dl',
+    { class: 'options' },
+    members.map((member) => [
+      element(
+        'dt',
+        null,
+        element('a', { href: context.urlTo(member), class: 'tsd-kind-property' }, member.name),
+        member.flags.isOptional ? '?: ' : ': ',
+        context.type(member.type),
+        !member.flags.isOptional && element('span', { class: 'required' }, 'required'),
+        badge(member),
+      ),
+      element('dd', null, context.commentSummary(member)),
+    ]),
+  );
 }
 
 /** Renders a name in a module's index, with its stability and the first sentence of its docstring. */

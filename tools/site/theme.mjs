@@ -63,14 +63,14 @@ export function load(app) {
         const link = ({ title, document }) =>
           document ? [{ text: title, path: this.router.getFullUrl(document), kind: document.kind }] : [];
         return [
-          ...link(order[0]),
-          { text: 'Playground', path: PLAYGROUND, kind: order[0].document.kind },
-          ...sections.map(({ text, entries }) => ({ text, children: entries.flatMap(link) })),
           {
             text: 'API reference',
             path: 'modules.html',
             children: super.buildNavigation(project).filter(({ path }) => !path?.startsWith('documents/')),
           },
+          ...link(order[0]),
+          { text: 'Playground', path: PLAYGROUND, kind: order[0].document.kind },
+          ...sections.map(({ text, entries }) => ({ text, children: entries.flatMap(link) })),
         ];
       }
     },
