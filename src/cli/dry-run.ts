@@ -30,7 +30,7 @@ export interface DryRunFlags
 export function addDryRunOptions(command: Command): Command {
   return command
     .option(
-      '--faults <F>',
+      '-f, --faults <F>',
       'number of Byzantine banks to tolerate (default: as many as possible)',
       wholeNumber(0),
     )

@@ -56,7 +56,7 @@ export const SETTINGS = {
     MAX_STATED_RECORDS,
   ),
   name: text('--name <name>', 'name of the consortium (default: the schema’s)'),
-  faults: number('--faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
+  faults: number('-f, --faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
   delta: number(
     '--delta <ms>',
     `Δ, the assumed bound on a message’s delay (default: ${DEFAULT_PARAMETERS.delta})`,

@@ -28,7 +28,7 @@ function outputOf(command: string): string {
   return stdout.replaceAll(/[\s(]+/g, ' ');
 }
 
-const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree/g;
+const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree|ran on \d+ keys/g;
 
 const sections = ['README.md', 'docs/evaluation.md'].flatMap((file) =>
   textOf(file)

@@ -23,7 +23,7 @@ interface CompareFlags {
 /** `concordat compare`: measures reconciliation and the replication engines in the same simulator. */
 export function define(command: Command): void {
   command
-    .option('--banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>
+    .option('-n, --banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>
       names(text).map(wholeNumber(4, 100)),
     )
     .option('--batch <n>', 'replicated log: operations in one batch', wholeNumber(1, 100), 100)

@@ -74,8 +74,12 @@ export function define(command: Command): void {
       parseVotes,
     )
     .option('--reason <bank=text>', 'a reason that the bank signs with its vote; may be repeated', repeated)
-    .option('--banks <n>', 'number of banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
-    .option('--faults <f>', 'Byzantine banks to tolerate (default: the most with n ≥ 3f + 1)', wholeNumber(0))
+    .option('-n, --banks <n>', 'number of banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
+    .option(
+      '-f, --faults <f>',
+      'Byzantine banks to tolerate (default: the most with n ≥ 3f + 1)',
+      wholeNumber(0),
+    )
     .addOption(
       choice('--rule <name>', 'the rule that sets how many votes are needed', [
         'byzantine',

@@ -19,11 +19,13 @@ import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { withRepeatBreaks } from '../../report/model/repeat-breaks.js';
 import { breakLines } from '../../report/terminal/break-lines.js';
 import { label } from '../../report/terminal/layout.js';
+import { recapLines } from '../../report/terminal/overview-lines.js';
 import { printable } from '../../report/terminal/printable.js';
 import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
 import { counted } from '../../report/text/numbers.js';
+import { overviewOfRun } from '../../report/text/overview.js';
 import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
 import {
   applySelection,
@@ -367,6 +369,8 @@ function terminalText(
     ...notices.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint)),
     ...(notices.length > 0 ? [''] : []),
     ...written.map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`),
+    '',
+    ...recapLines(overviewOfRun(outcome.report, findings, 'reconcile'), paint),
   ].join('\n')}\n\n`;
 }
 

@@ -7,7 +7,9 @@ import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { label, widthOf, wrapped } from '../../report/terminal/layout.js';
+import { recapLines } from '../../report/terminal/overview-lines.js';
 import { summariseSimulation } from '../../report/terminal/summary.js';
+import { overviewOfRun } from '../../report/text/overview.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { planGeneratedRun } from '../../sim/run/generated-run.js';
@@ -44,7 +46,7 @@ interface SimulateFlags extends DryRunFlags {
 export function define(command: Command): void {
   const share = decimalNumber(0, 1);
   command
-    .option('--banks <n>', 'number of banks', wholeNumber(1, MAX_BANKS), 7)
+    .option('-n, --banks <n>', 'number of banks', wholeNumber(1, MAX_BANKS), 7)
     .option('--records <n>', 'approximate number of records at each bank', wholeNumber(1), 1000)
     .option('--divergence <share>', 'share of keys on which one honest bank has an error', share, 0.01)
     .option(
@@ -145,12 +147,14 @@ async function run(flags: SimulateFlags): Promise<void> {
   if (json) printJson({ ...report, ...(details && detailsJson(details)) });
   else {
     const paint = stdoutPaint();
-    const lines = summariseSimulation(report, paint, {
+    const findings = {
       differences: details && differencesOf(details),
       skippedRows: 0,
       breaksLocation: breaksFile ?? 'the file of `--breaks FILE.csv`',
-    });
+    };
+    const lines = summariseSimulation(report, paint, findings);
     for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
+    lines.push('', ...recapLines(overviewOfRun(report, findings, 'simulate'), paint));
     process.stdout.write(`${lines.join('\n')}\n\n`);
   }
   failUnlessSound(report);

@@ -27,7 +27,7 @@ interface SweepFlags extends Omit<SweepOptions, 'onProgress'>, JsonFlag {
 export function define(command: Command): void {
   const shares = listOf(decimalNumber(0, 1));
   command
-    .option('--banks <n,…>', 'numbers of banks (default: 4,7,10)', listOf(wholeNumber(2, MAX_BANKS)))
+    .option('-n, --banks <n,…>', 'numbers of banks (default: 4,7,10)', listOf(wholeNumber(2, MAX_BANKS)))
     .option(
       '--records <n,…>',
       'numbers of records, without thousands separators (default: 10,100,1000)',

@@ -111,6 +111,8 @@ export interface Outcome {
   readonly salt: Uint8Array;
   /** The number of keys in each class. */
   readonly totals: Totals;
+  /** @internal The number of keys on which this bank ran the reconcile function. The root does not depend on it. */
+  readonly reconcileCalls?: number;
   /** The opened column statistics, or null if none were opened. */
   readonly statistics: OpenedStatistics | null;
   /**
@@ -156,10 +158,13 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
   const undecidedRows: UndecidedKey[] = [];
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+  let reconcileCalls = 0;
 
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
     const result = decideRow(request, row, rules);
+    // The rules run on a key exactly when `decideFields` returns a decision, even one that leaves fields unresolved.
+    if (result.type === 'decided') reconcileCalls++;
     decisions.set(row, result);
     totals[keyClass]++;
     const isOpen =
@@ -200,6 +205,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
     list,
     salt,
     totals,
+    reconcileCalls,
     statistics,
     decisions,
     ...(learnedElements.length > 0 && { learnedElements }),

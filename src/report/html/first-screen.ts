@@ -6,6 +6,7 @@ import {
   type Findings,
   fewNames,
   fieldsInWords,
+  isSound,
   openKeys,
   type ResultSummary,
   restOfRows,
@@ -14,7 +15,9 @@ import {
 import { nextSteps } from '../text/next-steps.js';
 import { byteSize, comparedWith, counted, grouped, percent } from '../text/numbers.js';
 import { comparedWithOprf } from '../text/oprf-words.js';
+import type { Answer } from '../text/overview.js';
 import { bulletList, type Html, html } from './html.js';
+import { overviewCards } from './overview-cards.js';
 
 /** The warning on the page of a dry run that its seal proves nothing. */
 export const DRY_RUN_NOTE =
@@ -25,10 +28,12 @@ export interface FirstScreen {
   readonly title: string;
   readonly summary: ResultSummary;
   readonly findings: Findings;
+  /** The answers on the attack, the agreement and the bytes. */
+  readonly overview: readonly Answer[];
   /** A sentence on where the result comes from, or null for none. */
   readonly origin: string | null;
   /**
-   * A clause that is appended to the verdict unless the run failed, such as "sealed in epoch 3". Null for
+   * A clause that is appended to the verdict unless the run failed or had too many Byzantine banks, such as "sealed in epoch 3". Null for
    * none.
    */
   readonly assurance: string | null;
@@ -43,16 +48,19 @@ ${resultTiles(summary, findings)}
 <ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
 }
 
-/** Returns the title of a result page, the size of the consortium, the verdict and any violations. */
-export function pageHeading({ title, summary, findings, origin, assurance }: FirstScreen): Html {
+/** Returns the title of a result page, the verdict, any violations, and the overview. */
+export function pageHeading({ title, summary, findings, overview, origin, assurance }: FirstScreen): Html {
   const { banks, faults, quorum, profile, seed = null, violations = [] } = summary;
   const excess = excessInWords(summary);
   const { tone, mark, text } = verdictOf(summary, findings);
-  const suffix = tone === 'bad' || assurance === null ? '' : `${tone === 'odd' ? ';' : ','} ${assurance}`;
-  return html`<h1>${title}</h1>
+  const isAssured = tone !== 'bad' && excess === null && assurance !== null;
+  const suffix = isAssured ? `${tone === 'odd' ? ';' : ','} ${assurance}` : '';
+  return html`<div class="title"><h1>${title}</h1>
+<p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p></div>
 <p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profile}</p>
-${origin === null ? [] : html`<p class="soft">${origin}</p>`}
-<p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p>${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}`;
+${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}
+${overviewCards(overview)}
+${origin === null ? [] : html`<p class="soft origin">${origin}</p>`}`;
 }
 
 /** Renders the main figures of the result as tiles. */
@@ -119,7 +127,7 @@ export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';
   const saving =
-    isNaive || !agreement || !naive ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
+    isNaive || !isSound(report) || !naive ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
   const compressedBytes = naive?.compressedBytes ?? 0;
   const compressed = saving && comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast');
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;

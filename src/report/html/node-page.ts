@@ -9,6 +9,7 @@ import type { BankState } from '../model/report.js';
 import { statisticsReport, statisticsWithheld } from '../model/statistics-report.js';
 import { evidenceInWords } from '../text/bank-words.js';
 import { differingInWords, NO_FINDINGS, type ResultSummary } from '../text/findings.js';
+import { overviewOfSeal } from '../text/overview.js';
 import { figureMarkup, keysFigure } from './figures.js';
 import { DRY_RUN_NOTE, firstScreen } from './first-screen.js';
 import { type Html, html } from './html.js';
@@ -39,6 +40,15 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
     title,
     summary,
     findings: { ...NO_FINDINGS, differences: shown.differences, reportOf: bank },
+    overview: overviewOfSeal({
+      banks: manifest.size,
+      signers: sealed.seal.executors.length,
+      root: toHex(sealed.seal.root),
+      proven: sealed.seal.evidence.map((evidence) => ({
+        bank: manifest.banks[evidence.accused]!.id,
+        fault: evidenceInWords(evidenceName(evidence)),
+      })),
+    }),
     origin: manifest.body.dryRun
       ? DRY_RUN_NOTE
       : `The result of epoch ${sealed.epoch}, as ${bank} holds it. seal.json proves its root to anyone who has the manifest.`,

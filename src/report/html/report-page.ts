@@ -4,9 +4,9 @@ import type { Differences } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Report, Timeline } from '../model/report.js';
 import { suspicionInWords } from '../text/bank-words.js';
-import type { Findings } from '../text/findings.js';
+import { differingKeysByBank, type Findings } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
-import type { ShownBreak } from './breaks.js';
+import { overviewOfRun } from '../text/overview.js';
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
 import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
 import { bulletList, type Html, html } from './html.js';
@@ -29,7 +29,7 @@ export interface ReportPage
   /** The name of the run, such as the schema's name. */
   readonly title: string;
   readonly report: Report;
-  /** True if the data is generated. The page then opens with the costs and the banks, and suggests no next steps. */
+  /** True if the data is generated. The page then shows the banks and the costs before the result, and suggests no next steps. */
   readonly isSimulation?: boolean;
   /** The command that repeats the run. */
   readonly command: string;
@@ -82,15 +82,17 @@ export function reportPage(page: ReportPage): string {
     steps: stepsFigure(report),
     banks: banksFigure(report),
   };
+  const findings = {
+    ...page,
+    differences,
+    skippedRows,
+    breaksLocation: page.hasFiles ? 'breaks.csv' : 'the table of breaks',
+  };
   const screen = {
     title,
     summary: report,
-    findings: {
-      ...page,
-      differences,
-      skippedRows,
-      breaksLocation: page.hasFiles ? 'breaks.csv' : 'the table of breaks',
-    },
+    findings,
+    overview: overviewOfRun(report, findings, page.isSimulation ? 'simulate' : 'reconcile'),
     // Naive broadcast has neither keys nor a seal.
     origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
     assurance: report.invariantsChecked ? 'all guarantees held' : null,
@@ -104,27 +106,27 @@ export function reportPage(page: ReportPage): string {
       : html``;
   return pageShell({
     ...common,
-    first: html`${pageHeading(screen)}${scope}${costTiles(report)}`,
-    sections: inSimulationOrder(sections, resultTiles(report, screen.findings)),
+    first: html`${pageHeading(screen)}${scope}`,
+    sections: inSimulationOrder(sections, resultTiles(report, findings)),
   });
 }
 
 /** The ids of the sections with which the page of a simulation begins. */
-const SIMULATION_FIRST = ['banks', 'suspicions', 'steps', 'traffic', 'timeline', 'epochs'];
+const SIMULATION_FIRST = ['banks', 'suspicions', 'cost', 'steps', 'traffic', 'timeline', 'epochs'];
 
-/** Puts the banks and the traffic before the result. The section on costs is dropped, since the page's top shows them. */
+/** Puts the banks and the traffic before the result. */
 function inSimulationOrder(sections: readonly Section[], result: Html): Section[] {
   return [
     ...SIMULATION_FIRST.flatMap((first) => sections.filter(({ id }) => id === first)),
     ...(result.markup === '' ? [] : [{ id: 'result', title: 'Result', content: result }]),
-    ...sections.filter(({ id }) => id !== 'cost' && !SIMULATION_FIRST.includes(id)),
+    ...sections.filter(({ id }) => !SIMULATION_FIRST.includes(id)),
   ];
 }
 
 type Figures = Readonly<Record<Figure['name'], Figure | null>>;
 
 function sectionsOf(page: ReportPage, figures: Figures): Section[] {
-  const { report, command, timeline, breaks, notices } = page;
+  const { report, command, timeline, differences = null, notices } = page;
   const found: (Section | null)[] = [
     ...resultSections(report, page),
     figures.keys && {
@@ -135,7 +137,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     {
       id: 'banks',
       title: 'Banks',
-      content: html`${banksTable(report.perBank, lostBy(breaks ?? []), page.skippedByBank ?? new Map())}${byzantineNote(report)}`,
+      content: html`${banksTable(report.perBank, differingKeysByBank({ differences }), page.skippedByBank ?? new Map())}${byzantineNote(report)}`,
     },
     report.suspicions.length > 0
       ? {
@@ -187,14 +189,6 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     },
   ];
   return found.filter((each) => each !== null);
-}
-
-/** Counts, for each bank, the distinct keys on which it differs from the result. */
-function lostBy(breaks: readonly ShownBreak[]): Map<string, number> {
-  const lost = new Map<string, Set<string>>();
-  for (const { key, dissenters } of breaks)
-    for (const bank of dissenters) lost.set(bank, (lost.get(bank) ?? new Set()).add(key));
-  return new Map([...lost].map(([bank, keys]) => [bank, keys.size]));
 }
 
 const SCALE_NOTE = html`<p class="soft">The scale is logarithmic: each line is ten times the one before.</p>`;

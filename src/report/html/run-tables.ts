@@ -2,11 +2,14 @@ import type { BankReport, Report } from '../model/report.js';
 import {
   BYZANTINE_STATE_NOTE,
   evidenceOf,
+  isAttacker,
   outlierInWords,
+  type ShownState,
   STATE_MEANING,
   STATE_WORD,
   STATISTICS_IN_WORDS,
   shortRoot,
+  shownState,
 } from '../text/bank-words.js';
 import { differingInWords, skippedInWords } from '../text/findings.js';
 import { counted } from '../text/numbers.js';
@@ -34,12 +37,13 @@ export function banksTable(
         ? html``
         : html`<br><span class="soft">Byzantine: <span class="word">${bank.adversary}</span></span>`;
     const keys = lost.get(bank.id) ?? 0;
+    const state = shownState(bank, keys);
     const why = [
-      evidence === '' ? meaningOf(bank, keys) : `${meaningOf(bank, keys)}: ${evidence}`,
+      evidence === '' ? meaningOf(state, keys) : `${meaningOf(state, keys)}: ${evidence}`,
       ...(keys === 0 ? [] : [differingInWords(keys)]),
       ...(skippedByBank.has(bank.id) ? [skippedInWords(skippedByBank.get(bank.id)!)] : []),
     ].join('; ');
-    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td><code class="word">${shortRoot(bank)}</code></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
+    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[state] ?? 'odd'}"><b>${STATE_WORD[state]}</b></td><td><code class="word">${shortRoot(bank)}</code></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
   });
   return dataTable(
     [
@@ -61,7 +65,7 @@ export function banksTable(
 
 /** Renders the note on how to read a Byzantine bank's state, or nothing if no bank is Byzantine. */
 export const byzantineNote = ({ perBank, protocol }: Report): Html =>
-  protocol !== 'naive' && perBank.some(({ adversary }) => adversary !== null)
+  protocol !== 'naive' && perBank.some(isAttacker)
     ? html`<p class="soft">${BYZANTINE_STATE_NOTE}</p>`
     : html``;
 
@@ -69,7 +73,7 @@ export const byzantineNote = ({ perBank, protocol }: Report): Html =>
  * Explains a bank's state. A `divergent` bank that differs on some `keys` is described as
  * outvoted. Otherwise it gets the general text, since it may instead have computed another result.
  */
-const meaningOf = ({ state }: BankReport, keys: number): string =>
+const meaningOf = (state: ShownState, keys: number): string =>
   state === 'divergent' && keys > 0
     ? 'sealed the common result, but was outvoted on unusually many keys'
     : STATE_MEANING[state];

@@ -27,7 +27,7 @@ body {
   font: 15px/1.5 system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", sans-serif;
 }
 header, main { max-width: 74rem; margin: 0 auto; padding: 0 1.25rem; }
-header { padding-top: 2.5rem; }
+header { padding-top: 1.8rem; }
 main { padding-bottom: 4rem; outline: none; }
 h1 { font-size: 1.9rem; line-height: 1.2; margin: 0 0 .3rem; letter-spacing: -.015em; overflow-wrap: anywhere; }
 h2 { font-size: 1.1rem; margin: 0 0 .9rem; }
@@ -40,8 +40,18 @@ section > p.soft { margin: .9rem 0 0; font-size: .9rem; max-width: 50rem; }
 :focus-visible { outline: 2px solid var(--blue); outline-offset: 2px; }
 .verdict { display: inline-block; padding: .1rem .75rem; border-radius: 1rem; font-weight: 600; border: 1.5px solid; }
 .good { color: var(--green); } .bad { color: var(--red); } .odd { color: var(--amber); }
-section, .tile { background: var(--card); border: 1px solid var(--line); border-radius: .6rem; }
+section, .tile, .answer { background: var(--card); border: 1px solid var(--line); border-radius: .6rem; }
 section { padding: 1.3rem 1.4rem 1.4rem; margin-top: 1rem; scroll-margin-top: 1rem; }
+.title { display: flex; flex-wrap: wrap; align-items: center; column-gap: 1rem; } .title .verdict { margin-bottom: .3rem; }
+.answers { display: flex; flex-wrap: wrap; gap: .75rem; }
+.answer { flex: 1 1 20rem; min-width: 0; padding: .9rem 1.2rem 1rem; overflow-wrap: anywhere; } .answer.full { flex-basis: 100%; }
+.answer h2 { margin: 0; color: var(--soft); font-size: .78rem; letter-spacing: .06em; text-transform: uppercase; }
+.answer p { margin: .3rem 0 0; } .answer code { font-size: .78rem; }
+.answer .headline { margin: 0; font-size: 1.5rem; line-height: 1.3; font-weight: 650; letter-spacing: -.01em; }
+.bars { display: grid; grid-template-columns: auto auto 1fr; align-items: center; gap: .4rem 1rem; margin: .6rem 0; }
+.bars dd { margin: 0; font-weight: 650; } .bars svg { display: block; width: 100%; height: 1.5rem; fill: currentColor; }
+.baseline { color: var(--soft); } .bars ~ .detail { color: var(--soft); font-size: .85rem; }
+.origin { margin: .6rem 0 0; font-size: .85rem; } .origin + .tiles { margin-top: .9rem; }
 .tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(9.5rem, 1fr)); gap: .75rem; margin: 1.3rem 0 0; }
 .tile { max-width: 26rem; display: flex; flex-direction: column-reverse; justify-content: flex-end; padding: .8rem 1rem; }
 .tile dd { margin: 0; font-size: 1.45rem; line-height: 1.3; font-weight: 650; }
@@ -120,6 +130,8 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
 .records { color: var(--records); } .result { color: var(--result); } .view { color: var(--view); } .proof { color: var(--proof); }
 @media (max-width: 34rem) {
   header, main { padding-left: .8rem; padding-right: .8rem; } header { padding-top: 1.4rem; }
+  .answer { padding: .7rem .9rem .8rem; } .answer .headline { font-size: 1.2rem; }
+  .bars { grid-template-columns: 1fr auto; row-gap: .15rem; } .bars .bar { grid-column: 1 / -1; } .bars svg { height: 1rem; }
   section { padding: 1rem .9rem; } .tiles { grid-template-columns: 1fr 1fr; }
   td, td:first-child { min-width: 4.6rem; } .sides, .wide { min-width: 11rem; } th, td { padding-right: .7rem; }
 }
@@ -135,7 +147,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
 @media print {
   :root { font-size: 12px; } :root[data-print] .chart { width: 640px; }
   body { background: none; font-size: 12px; } header, main { padding: 0 1px; } nav, .skip, .search, [data-copies] { display: none; }
-  section, .tile { break-inside: avoid; border-color: #ccc; } section:has(.long) { break-inside: auto; }
+  section, .tile, .answer { break-inside: avoid; border-color: #ccc; } section:has(.long) { break-inside: auto; }
   .scroll, .long { max-height: none; overflow: visible; background: none; } canvas { max-width: 100%; }
   /* Paper does not scroll, so every column must fit. */
   table { font-size: 8.5px; } .long table { border-collapse: collapse; } thead { display: table-header-group; }

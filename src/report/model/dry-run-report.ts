@@ -44,7 +44,7 @@ export interface FinishedRun {
   /** The record of the last epoch. */
   readonly last: EpochRecord;
   /** The adversary of each Byzantine bank, by the bank's index. */
-  readonly adversaries: ReadonlyMap<number, { readonly name: string }>;
+  readonly adversaries: ReadonlyMap<number, { readonly name: string; readonly description?: string }>;
   readonly network: Report['network'];
   /** The {@link wallClock} at the start of the run. */
   readonly startedAt: number;
@@ -123,6 +123,7 @@ function bankReports(
       id,
       honest: adversary ? false : null,
       adversary: adversary?.name ?? null,
+      attack: adversary?.description ?? null,
       state: states[bank]!,
       evidence: [
         ...(evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : []),

@@ -49,6 +49,7 @@ export function epochReport(
     lowerBoundBytes: null,
     certificateBytes: seal ? encode(certificateCodec(record.datasets.length), seal.commit).length : 0,
     keys: { total, ...totals },
+    reconcileCalls: outcome?.reconcileCalls ?? 0,
     disclosed: {
       rawRecords: record.disclosed.reduce((sum, keys) => sum + keys.size, 0),
       ofRecords: record.datasets.reduce((sum, dataset) => sum + dataset.size, 0),

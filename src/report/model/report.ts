@@ -26,8 +26,11 @@ export interface BankReport {
   readonly honest: boolean | null;
   /** The name of the adversary that controlled the bank, or null. */
   readonly adversary: string | null;
+  /** The adversary's description of what it does. Null if no adversary controlled the bank, or if it has no description. */
+  readonly attack: string | null;
   /**
-   * The bank's state. Only `faulty` is an accusation.
+   * The bank's state, as the honest banks see it. Only `faulty` is an accusation. They cannot tell a few false records from
+   * mistakes, so `agreed` does not mean that the bank behaved: read it together with `honest`.
    *
    * - `agreed`: it sealed the common result.
    * - `divergent`: it sealed, but differs on unusually many keys or computed a different result.
@@ -180,6 +183,11 @@ export interface EpochReport {
   readonly certificateBytes: number;
   /** The keys of the union by class. */
   readonly keys: KeyCounts;
+  /**
+   * The number of keys on which the reconcile function ran at one honest bank. A disputed key does not reach it if its
+   * records stay closed, or if the banks agree that it does not exist. It is 0 if no honest bank has the result, and for naive broadcast.
+   */
+  readonly reconcileCalls: number;
   /**
    * `rawRecords` counts the records that left their bank in a form that another bank can read, once per bank
    * and key. `ofRecords` counts the records in all datasets.

@@ -5,11 +5,14 @@ import {
   differenceInWords,
   evidenceOf,
   excessInWords,
+  isAttacker,
   outlierInWords,
+  type ShownState,
   STATE_MARK,
   STATE_WORD,
   STATISTICS_IN_WORDS,
   shortRoot,
+  shownState,
   suspicionInWords,
   toleranceInWords,
 } from '../text/bank-words.js';
@@ -17,6 +20,7 @@ import { type Fact, labelledLines } from '../text/facts.js';
 import {
   bankInWords,
   differingInWords,
+  differingKeysByBank,
   type Findings,
   isSound,
   NO_FINDINGS,
@@ -38,6 +42,7 @@ import {
   ratio,
 } from '../text/numbers.js';
 import { comparedWithOprf, oprfFacts } from '../text/oprf-words.js';
+import { overviewOfRun } from '../text/overview.js';
 import { proofFacts } from '../text/proof-words.js';
 import {
   type Cell,
@@ -51,16 +56,17 @@ import {
   widthOf,
   wrapped,
 } from './layout.js';
+import { overviewLines } from './overview-lines.js';
 import type { Paint } from './paint.js';
 import { printable } from './printable.js';
 
 /**
- * The most rows in the table of banks. In a larger consortium, honest banks that agreed are counted but not
- * listed.
+ * The most banks that the table of banks lists, unless more attacked. In a larger consortium, honest banks that agreed
+ * are counted but not listed.
  */
 const MAX_LISTED = 20;
 
-/** Returns the summary of a run on the user's own data, for a terminal of 80 columns. It opens with the result. */
+/** Returns the summary of a run on the user's own data, for a terminal of 80 columns. It opens with the verdict. */
 export function summarise(
   report: Report,
   title: string,
@@ -70,6 +76,10 @@ export function summarise(
   return [
     '',
     ...headline(report, title, paint, findings),
+    '',
+    ...overviewLines(overviewOfRun(report, findings, 'reconcile'), paint),
+    '',
+    paint.dim(`  ${'─'.repeat(PAGE_WIDTH - 2)}`),
     '',
     ...labelledLines(
       [...resultFacts(report, findings), ...listed('Next', nextSteps(report, findings))],
@@ -96,7 +106,7 @@ export function summarise(
 }
 
 /**
- * Returns the summary of a simulation, for a terminal of 80 columns. It opens with the cost of the run and the
+ * Returns the summary of a simulation, for a terminal of 80 columns. It opens with the verdict and the
  * final state of each bank. It suggests no next steps, because the data is generated.
  */
 export function summariseSimulation(
@@ -104,16 +114,17 @@ export function summariseSimulation(
   paint: Paint,
   findings: Findings = NO_FINDINGS,
 ): string[] {
-  const scope: Fact = ['Epochs', report.epochs > 1 ? 'the figures below are those of the last epoch' : null];
-  const hasNote = report.protocol !== 'naive' && report.perBank.some(({ adversary }) => adversary !== null);
+  const scope: Fact = ['Epochs', report.epochs > 1 ? 'all figures are those of the last epoch' : null];
+  const hasNote = report.protocol !== 'naive' && report.perBank.some(isAttacker);
   const blocks = [
     headline(report, 'Simulation', paint, findings),
-    labelledLines([scope, ...trafficFacts(report), ...roundFacts(report), ...rootFacts(report)], paint),
+    overviewLines(overviewOfRun(report, findings, 'simulate'), paint),
     [
       ...bankTable(report, findings, FINAL_STATE_COLUMNS, paint),
       ...(hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : []),
     ],
     labelledLines(problemFacts(report), paint),
+    labelledLines([scope, ...trafficFacts(report), ...roundFacts(report), ...rootFacts(report)], paint),
     stepTable(report, paint),
     report.keys.total > 0 ? keyLines(report.keys, paint) : [],
     labelledLines([...resultFacts(report, findings), ...otherFacts(report), timeFact(report)], paint),
@@ -174,10 +185,10 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
 
 /** A column of the table of banks, between the name and the remarks. */
 interface BankColumn extends Column {
-  readonly cell: (bank: BankReport, paint: Paint) => Cell;
+  readonly cell: (bank: BankReport, state: ShownState, paint: Paint) => Cell;
 }
 
-function stateCell({ state }: BankReport, paint: Paint): Cell {
+function stateCell(_: BankReport, state: ShownState, paint: Paint): Cell {
   const colour =
     { agreed: paint.green, faulty: paint.red, silent: paint.dim }[state as string] ?? paint.yellow;
   return { text: `${STATE_MARK[state]} ${STATE_WORD[state]}`, paint: colour };
@@ -193,7 +204,7 @@ const FINAL_STATE_COLUMNS: readonly BankColumn[] = [
   {
     title: 'role',
     align: 'left',
-    cell: ({ adversary }) => ({ text: adversary === null ? 'honest' : 'Byzantine' }),
+    cell: (bank) => ({ text: isAttacker(bank) ? 'Byzantine' : 'honest' }),
   },
   { title: 'final state', align: 'left', cell: stateCell },
   { title: 'root', align: 'left', cell: (bank) => ({ text: shortRoot(bank) }) },
@@ -205,20 +216,22 @@ function bankTable(
   middle: readonly BankColumn[],
   paint: Paint,
 ): string[] {
-  const differing = new Map(differences?.byBank.map(({ bank, keys }) => [bank, keys]));
+  const differing = differingKeysByBank({ differences });
   const isNotable = ({ id, state, adversary }: BankReport): boolean =>
     state !== 'agreed' || adversary !== null || skippedByBank.has(id);
   const candidates = perBank.length <= MAX_LISTED ? perBank : perBank.filter(isNotable);
-  const rows = candidates.slice(0, MAX_LISTED).map((bank): Cell[] => {
+  const shown = candidates.filter((bank, i) => i < MAX_LISTED || isAttacker(bank));
+  const rows = shown.map((bank): Cell[] => {
+    const keys = differing.get(bank.id) ?? 0;
     const remarks = [
       bank.adversary === null ? '' : `strategy ${bank.adversary}`,
       evidenceOf(bank),
-      differingInWords(differing.get(bank.id) ?? 0),
+      differingInWords(keys),
       skippedInWords(skippedByBank.get(bank.id) ?? 0),
     ];
     return [
       { text: truncated(printable(bank.id), MAX_NAME) },
-      ...middle.map(({ cell }) => cell(bank, paint)),
+      ...middle.map(({ cell }) => cell(bank, shownState(bank, keys), paint)),
       { text: remarks.filter((remark) => remark !== '').join('; ') },
     ];
   });
@@ -229,7 +242,7 @@ function bankTable(
   ];
   const rest = perBank.length - rows.length;
   const unlisted = rows.length > 0 ? `and ${counted(rest, 'other bank')}` : counted(rest, 'bank');
-  const state = candidates.length > MAX_LISTED ? '; --json lists all' : ', which agreed';
+  const state = candidates.length > shown.length ? '; --json lists all' : ', which agreed';
   return [
     ...(rows.length > 0 ? drawTable(columns, rows, PAGE_WIDTH - 2, paint).map((line) => `  ${line}`) : []),
     ...(rest > 0 ? [paint.dim(`  ${unlisted}${state}`)] : []),
@@ -279,14 +292,14 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
   ];
 }
 
-/** Compares the traffic with the baselines. A run without agreement achieved nothing, so it is not compared. */
+/** Compares the traffic with the baselines. A run that failed achieved nothing, so it is not compared. */
 function baselineLines(report: Report): string[] {
-  const { bytes, naive, lowerBoundBytes, protocol, agreement } = report;
-  if (naive === null) return agreement ? ['--baseline compares this with naive broadcast'] : [];
+  const { bytes, naive, lowerBoundBytes, protocol } = report;
+  if (naive === null) return [];
   const { compressedBytes } = naive;
   if (protocol === 'naive')
     return compressedBytes === null ? [] : [`${byteSize(compressedBytes)} when compressed`];
-  if (!agreement) return [];
+  if (!isSound(report)) return [];
   const saving = comparedWith(bytes.total, naive.bytes, 'naive broadcast');
   const compressed =
     compressedBytes === null

@@ -12,9 +12,27 @@ import type {
 } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
+/** The state of a bank as it is displayed. A known attacker is never displayed as `agreed`. */
+export type ShownState = BankState | 'outvoted' | 'not-caught';
+
+/** Returns true if an adversary is known to have controlled the bank. A node never knows that. */
+export const isAttacker = ({ adversary = null }: Partial<Pick<BankReport, 'adversary'>>): boolean =>
+  adversary !== null;
+
+/**
+ * Returns the state to display for a bank.
+ * @param differingKeys the number of keys on which the bank differs from the result
+ */
+export function shownState(bank: Pick<BankReport, 'state' | 'adversary'>, differingKeys: number): ShownState {
+  if (bank.state !== 'agreed' || !isAttacker(bank)) return bank.state;
+  return differingKeys > 0 ? 'outvoted' : 'not-caught';
+}
+
 /** The meaning of each state of a bank, for a reader who does not know the protocol. */
-export const STATE_MEANING: Readonly<Record<BankState, string>> = {
+export const STATE_MEANING: Readonly<Record<ShownState, string>> = {
   agreed: 'sealed the common result',
+  outvoted: 'attacked, and the result overrules some of its records',
+  'not-caught': 'attacked, but the honest banks have no proof against it',
   divergent: 'was outvoted on unusually many keys, or computed a result that differs from the sealed one',
   behind: 'sent messages, but does not have the sealed result yet',
   silent: 'sent nothing, or stopped early',
@@ -25,8 +43,10 @@ export const STATE_MEANING: Readonly<Record<BankState, string>> = {
  * The displayed name of each state. `divergent` is shown as "differs much", because breaks have a state of
  * that name too.
  */
-export const STATE_WORD: Readonly<Record<BankState, string>> = {
+export const STATE_WORD: Readonly<Record<ShownState, string>> = {
   agreed: 'agreed',
+  outvoted: 'outvoted',
+  'not-caught': 'not caught',
   divergent: 'differs much',
   behind: 'behind',
   silent: 'silent',
@@ -34,8 +54,10 @@ export const STATE_WORD: Readonly<Record<BankState, string>> = {
 };
 
 /** The one-character mark of each state. */
-export const STATE_MARK: Readonly<Record<BankState, string>> = {
+export const STATE_MARK: Readonly<Record<ShownState, string>> = {
   agreed: '=',
+  outvoted: '!',
+  'not-caught': '!',
   divergent: '≠',
   behind: '…',
   silent: '·',
@@ -45,8 +67,8 @@ export const STATE_MARK: Readonly<Record<BankState, string>> = {
 /** Explains how to read the final state and result root of a simulated Byzantine bank. */
 export const BYZANTINE_STATE_NOTE =
   'The guarantees cover only honest banks. A simulated Byzantine bank runs the normal code with altered data or ' +
-  'messages, and its root is the one that this code sealed. So “agreed” does not mean that it behaved. Only ' +
-  '“faulty” means that the honest banks have proof against it.';
+  'messages, and its root is the one that this code sealed. Only “faulty” means that the honest banks have ' +
+  'proof against it.';
 
 /** The kind of statement that was signed twice, for each kind of equivocation evidence. */
 const SIGNED: Readonly<Record<string, string>> = {
@@ -96,7 +118,7 @@ export function excessInWords({
   perBank,
   faults,
 }: Pick<Report, 'faults'> & { readonly perBank: readonly Partial<BankReport>[] }): string | null {
-  const byzantine = perBank.filter(({ adversary = null }) => adversary !== null).length;
+  const byzantine = perBank.filter(isAttacker).length;
   return byzantine > faults
     ? `${counted(byzantine, 'bank is', 'banks are')} Byzantine but the consortium tolerates ${faults === 0 ? 'none' : faults}, so no guarantee applies`
     : null;

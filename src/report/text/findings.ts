@@ -53,6 +53,10 @@ export interface Findings {
 /** The findings of a run of which only the report is known. */
 export const NO_FINDINGS: Findings = { differences: null, skippedRows: 0, breaksLocation: 'breaks.csv' };
 
+/** Returns the number of keys on which each bank differs from the result, by name. Banks that do not differ are missing. */
+export const differingKeysByBank = ({ differences }: Pick<Findings, 'differences'>): Map<string, number> =>
+  new Map(differences?.byBank.map(({ bank, keys }) => [bank, keys]));
+
 /** The verdict on a run, in a few words. */
 export interface Verdict {
   /** `good` if nothing is left to do, `odd` if something is, and `bad` if the run failed. */
@@ -66,22 +70,22 @@ export interface Verdict {
 export const openKeys = ({ keys }: Pick<ResultSummary, 'keys'>): number => keys.unresolved + keys.unvouched;
 
 /**
- * Returns the verdict on a run. It is `good` only if the result is not empty, no key is left open or written
- * differently by the banks, and all input rows were read without a warning.
+ * Returns the verdict on a run. It is `good` only if at most f banks were Byzantine, the result is not empty, no key
+ * is left open or written differently by the banks, and all input rows were read without a warning.
  */
 export function verdictOf(
   report: ResultSummary,
   { differences, skippedRows, parseWarnings = [] }: Findings,
 ): Verdict {
   if (!report.agreement) return { tone: 'bad', mark: '✘', text: 'no agreement' };
-  if (!isSound(report)) {
-    const isExcess = excessInWords(report) !== null;
+  const isExcess = excessInWords(report) !== null;
+  if (!isSound(report))
     return { tone: 'bad', mark: '✘', text: isExcess ? 'too many Byzantine banks' : 'a guarantee was broken' };
-  }
   const open = openKeys(report);
   const isEmpty = report.keys.total === 0 || differences?.rows === 0;
   const similar = Math.max(0, ...(differences?.similarKeys ?? []).map(({ keys }) => keys));
   const left = [
+    ...(isExcess ? ['without guarantees'] : []),
     ...(isEmpty ? ['the table is empty'] : []),
     ...(open > 0 ? [`${counted(open, 'key')} open`] : []),
     ...(similar > 0 ? [`${counted(similar, 'key')} written differently`] : []),

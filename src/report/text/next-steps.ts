@@ -1,17 +1,22 @@
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
 import type { BankTotal, Differences, Tally } from '../model/differences.js';
+import { isAttacker } from './bank-words.js';
 import {
   type Findings,
   fewNames,
   fieldsInWords,
   isSound,
   MAX_NAMED_BANKS,
+  openKeys,
   type ResultSummary,
 } from './findings.js';
 import { counted, grouped } from './numbers.js';
 import { similarKeysInWords } from './similar-keys.js';
 
-/** Returns sentences on what to do next, the most urgent first. There is always at least one. */
+/**
+ * Returns sentences on what to do next, the most urgent first. There is always at least one. None asks anything of a bank
+ * that is known to have attacked.
+ */
 export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (!isSound(report))
     return [
@@ -34,19 +39,27 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (steps.length > 0) return steps;
   if (differences === null)
     return ['Nothing that this run can show: naive broadcast does not report who differs'];
-  return reportOf !== null && differences.keys > 0
-    ? ['Nothing: the table is complete, and you hold nothing else']
-    : ['Nothing: the table is complete, and no bank is known to differ from it'];
+  if (reportOf !== null && differences.keys > 0 && openKeys(report) === 0)
+    return ['Nothing: the table is complete, and you hold nothing else'];
+  if (differences.byBank.length > 0 || differences.unvouchedOf.length > 0)
+    return [`Nothing: ${reportOf === null ? 'only attackers differ' : 'you do not differ'} from the result`];
+  return ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
+
+/** Returns the names of the banks that are known to have attacked: those that an adversary ran, and those proven faulty. */
+const knownAttackers = ({ perBank }: ResultSummary): string[] =>
+  perBank.filter((bank) => isAttacker(bank) || bank.state === 'faulty').map(({ id }) => id);
 
 /**
  * Returns the steps for unresolved, unvouched and unopened keys, which people of several banks have to
  * settle.
  */
 function stepsOfOpenKeys(
-  { keys }: ResultSummary,
+  report: ResultSummary,
   { differences, breaksLocation, reportOf = null }: Findings,
 ): string[] {
+  const { keys } = report;
+  const attackers = knownAttackers(report);
   const steps: string[] = [];
   if (keys.unresolved > 0)
     steps.push(
@@ -58,11 +71,16 @@ function stepsOfOpenKeys(
     steps.push(
       `Ask the others why they lack ${counted(own, 'unvouched key')} that you hold, in ${breaksLocation}`,
     );
-  if (keys.unvouched > own)
-    steps.push(
-      `Ask ${holdersInWords(holders.filter(({ name }) => name !== reportOf))} about ${counted(keys.unvouched - own, 'unvouched key')} that the others lack, in ${breaksLocation}`,
-    );
-  for (const { bank, keys: claimed } of differences?.unopened ?? [])
+  const others = holders.filter(({ name }) => name !== reportOf);
+  const asked = others.filter(({ name }) => !attackers.includes(name));
+  const hasAttackers = asked.length < others.length;
+  if (keys.unvouched > own && (asked.length > 0 || !hasAttackers)) {
+    // The total would include the keys that only attackers hold.
+    const which = hasAttackers ? 'unvouched keys' : counted(keys.unvouched - own, 'unvouched key');
+    steps.push(`Ask ${holdersInWords(asked)} about ${which} that the others lack, in ${breaksLocation}`);
+  }
+  const unopened = (differences?.unopened ?? []).filter(({ bank }) => !attackers.includes(bank));
+  for (const { bank, keys: claimed } of unopened)
     steps.push(
       `Ask ${quotedName(bank)} for its records of ${counted(claimed, 'disputed key')}: it claims them, and they were not opened`,
     );
@@ -73,12 +91,15 @@ const holdersInWords = (holders: readonly Tally[]): string =>
   holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
 
 /** Returns the steps for banks that were proven faulty, differed too much, or did not take part. */
-function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
-  const proven = provenIn({ perBank });
-  const unlike = tooDifferent.map(({ bank }) => bank);
+function stepsOfBanks(report: ResultSummary): string[] {
+  const { perBank, tooDifferent = [] } = report;
+  const attackers = knownAttackers(report);
+  const proven = perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
+  const unlike = tooDifferent.map(({ bank }) => bank).filter((bank) => !attackers.includes(bank));
   const away = perBank
     .filter(({ id, state }) => (state === 'silent' || state === 'behind') && !unlike.includes(id))
-    .map(({ id }) => id);
+    .map(({ id }) => id)
+    .filter((id) => !attackers.includes(id));
   return [
     ...(proven.length > 0 ? [`Read what is proven against ${listedNames(proven)}`] : []),
     ...(unlike.length > 0
@@ -88,12 +109,9 @@ function stepsOfBanks({ perBank, tooDifferent = [] }: ResultSummary): string[] {
   ];
 }
 
-const provenIn = ({ perBank }: Pick<ResultSummary, 'perBank'>): string[] =>
-  perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
-
 /**
  * Returns the step that asks banks to correct or explain the keys on which they differ from the result. It
- * covers all such banks that are not proven faulty, or only `reportOf` if that is set.
+ * covers all such banks that are not known attackers, or only `reportOf` if that is set.
  */
 function stepsOfDifferences(
   report: ResultSummary,
@@ -106,8 +124,8 @@ function stepsOfDifferences(
       ? [`Correct or explain ${differingKeys(own)} on which you differ: ${fieldsInWords(own, 'you')}`]
       : [];
   }
-  const proven = provenIn(report);
-  const banks = byBank.filter(({ bank }) => !proven.includes(bank));
+  const attackers = knownAttackers(report);
+  const banks = byBank.filter(({ bank }) => !attackers.includes(bank));
   const [first] = banks;
   if (!first) return [];
   if (banks.length === 1)

@@ -7,6 +7,7 @@ import type { Traffic } from '../../protocol/local/traffic.js';
 import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
 import { stepCounts } from '../../report/model/epoch-report.js';
 import type { SimulationReport } from '../../report/model/report.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { accuracyOf } from '../metrics/measure.js';
@@ -74,6 +75,7 @@ export function naiveReport(options: RunOptions): SimulationReport {
       lowerBoundBytes: 0,
       certificateBytes: 0,
       keys: { total, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 },
+      reconcileCalls: 0,
       disclosed: {
         rawRecords: disclosedBy.reduce((sum, size) => sum + size, 0),
         ofRecords: datasets.reduce((sum, { size }) => sum + size, 0),
@@ -104,6 +106,7 @@ export function naiveReport(options: RunOptions): SimulationReport {
       id,
       honest: !adversaries.has(bank),
       adversary: adversaries.get(bank)?.name ?? null,
+      attack: attackOf(adversaries.get(bank)),
       state: silent.includes(bank) ? 'silent' : last.agreement ? 'agreed' : 'behind',
       evidence: [],
       disclosed: disclosedBy[bank]!,
@@ -121,4 +124,10 @@ export function naiveReport(options: RunOptions): SimulationReport {
     parameters: options.parameters,
     durationMs: Math.round(wallClock() - started),
   };
+}
+
+/** Describes what an adversary does in naive broadcast, where its attacks on the protocol's messages do not apply. */
+function attackOf(adversary: Adversary | undefined): string | null {
+  if (!adversary) return null;
+  return adversary.records ? 'broadcasts the records that it altered' : 'sends nothing in naive broadcast';
 }

@@ -17,11 +17,27 @@ describe('simulate', () => {
     const { code, stdout, stderr } = await concordat(cwd, ...SMALL);
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(
-      /✔ agreed.*Traffic.*than naive broadcast.*Rounds.*bank-1 │ honest │ = agreed +│ [0-9a-f]{8} /s,
+      /✔ agreed.*No attacker was simulated.*--adversary.*than naive broadcast.*bank-1 │ honest │ = agreed +│ [0-9a-f]{8} .*Traffic.*Rounds/s,
     );
     expect(stdout).not.toContain('\u001b');
     for (const line of stdout.split('\n')) expect([...line].length).toBeLessThanOrEqual(80);
     expect(readdirSync(cwd)).toEqual([]);
+  });
+
+  it('takes -n and -f, and does not show a bank that falsified a few records as agreed', async () => {
+    const options = ['-n', '7', '-f', '1', '--records', '100', '--adversary', 'falsify'];
+    const { code, stdout } = await concordat(cwd, 'simulate', ...options);
+    expect(code).toBe(0);
+    expect(stdout).toContain('7 banks, of which 1 may be Byzantine');
+    expect(stdout).toMatch(/“falsify”: alters 5% of its records.*Byzantine │ ! outvoted/s);
+    expect(stdout).toMatch(
+      /In short +bank-\d was an attacker\n +All 6 honest banks hold the same root\n.*naive broadcast\n\n$/,
+    );
+  });
+
+  it('says that no attacker ran if a strategy is named but no bank is Byzantine', async () => {
+    const { stdout } = await concordat(cwd, ...SMALL, '-f', '0', '--adversary', 'falsify');
+    expect(stdout).toMatch(/No attacker was simulated\s+--adversary had no effect.*--actual-faults/s);
   });
 
   it('changes datasets between epochs, and tells the delays to the seal and the compressed baseline', async () => {
@@ -138,6 +154,8 @@ describe('simulate', () => {
     const report = JSON.parse(bounded.stdout);
     expect(report).toMatchObject({ quota: 2, parameters: { disputed: 0.2, quota: 2 } });
     expect(report.keys.unresolved).toBeGreaterThan(0);
+    // The rate limit keeps some disputed keys closed, so the function never sees them.
+    expect(report.reconcileCalls).toBeLessThan(report.keys.disputed);
     for (const { disclosed } of report.perBank) expect(disclosed).toBeLessThanOrEqual(2);
   });
 

@@ -279,11 +279,11 @@ describe('the summary of a simulation', () => {
     sampleBank('d', { adversary: 'withhold-slices', state: 'divergent', resultRoot: 'cd'.repeat(32) }),
   ];
 
-  it('opens with the traffic, the rounds and the banks, and suggests no next step', () => {
+  it('opens with the verdict and the banks, and suggests no next step', () => {
     const lines = summariseSimulation(sampleReport(), plain);
-    expect(lines[4]).toMatch(/^ {2}Traffic +568 kB/);
+    expect(lines[4]).toMatch(/^ {2}Attack +bank-04 was an attacker/);
     expect(lines.join('\n')).toMatch(
-      /43× less than naive.*Rounds +7.*Result root.*final state.*message type.*Keys/s,
+      /the same root.*43× less than naive.*final state.*Traffic.*Rounds +7.*Result root.*message type.*Keys/s,
     );
     expect(lines.join('\n')).not.toContain('Next');
   });
@@ -294,10 +294,10 @@ describe('the summary of a simulation', () => {
     const text = lines.join(' ').replace(/[\s│]+/g, ' ');
     for (const row of [
       'a honest = agreed abababab',
-      'b Byzantine = agreed abababab strategy falsify',
+      'b Byzantine ! not caught abababab strategy falsify',
       'c Byzantine · silent none',
       'd Byzantine ≠ differs much cdcdcdcd',
-      '“agreed” does not mean that it behaved',
+      'Only “faulty” means that the honest banks have proof',
     ])
       expect(text).toContain(row);
   });
@@ -446,7 +446,7 @@ describe('the summary', () => {
     const text = summarise(sampleReport(naive), 't', plain).join('\n');
     expect(text).toMatch(/Keys +60\n/);
     expect(text).toMatch(/Rounds +7 message delays to agree\n/);
-    expect(text).not.toMatch(/Certificate|0 views|naive broadcast|unanimous/);
+    expect(text).not.toMatch(/Certificate|0 views|than naive broadcast|unanimous/);
   });
 
   it('has words for every kind of evidence there is', () => {

@@ -45,7 +45,9 @@ describe('the breaks', () => {
     const unresolved = { ...aBreak, key: '3', state: 'unresolved', dissenters: [] };
     const again = { ...aBreak, field: 'amount' };
     const breaks = [aBreak, again, { ...aBreak, key: '2' }, unresolved];
-    const text = outside(page(sampleReport({ perBank }), { breaks }));
+    const named = breaks.map((each) => ({ ...each, id: each.key })) as never;
+    const differences = differencesOf({ breaks: named, tolerated: [], rowCounts: { all: 3, complete: 2 } });
+    const text = outside(page(sampleReport({ perBank }), { breaks, differences }));
     expect(text).toMatch(/but was outvoted on unusually many keys; differs on 2 keys</);
     expect(text.match(/differs on/g)).toHaveLength(1);
   });

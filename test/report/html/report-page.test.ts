@@ -53,15 +53,13 @@ describe('the page', () => {
     expect(open).toEqual([]);
   });
 
-  it('of a simulation opens with the costs and the banks, and suggests no next step', () => {
+  it('of a simulation opens with the verdict and the banks, and suggests no next step', () => {
     const markup = outside(page(sampleReport(), { isSimulation: true }));
-    expect(/<header>.*<\/header>/s.exec(markup)![0]).toMatch(/568 kB.*43× less.*7 rounds.*Result root/s);
+    expect(/<header>.*<\/header>/s.exec(markup)![0]).toMatch(/an attacker.*the same root.*43× less.*568 kB/s);
     const ids = [...markup.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);
-    expect(ids.slice(0, 5)).toEqual(['banks', 'steps', 'traffic', 'timeline', 'result']);
-    expect(markup).not.toMatch(/What to do next|id="cost"/);
-    expect(markup).toMatch(
-      /bank-04.*Byzantine: .*equivocate.*faulty.*abababab.*does not mean that it behaved/s,
-    );
+    expect(ids.slice(0, 6)).toEqual(['banks', 'cost', 'steps', 'traffic', 'timeline', 'result']);
+    expect(markup).not.toContain('What to do next');
+    expect(markup).toMatch(/bank-04.*Byzantine: .*equivocate.*faulty.*abababab.*have proof against it/s);
   });
 
   it('has no section and no bank state that the guide does not explain', () => {
@@ -70,7 +68,7 @@ describe('the page', () => {
       ([, heading, bold]) => heading ?? bold,
     );
     const titles = [...outside(everything()).matchAll(/<h2[^>]*>([^<]*)</g)].map(([, title]) => title!);
-    expect(titles).toHaveLength(16);
+    expect(titles).toHaveLength(19);
     for (const title of titles) expect(explained).toContain(title.replace(/ \([0-9,]+\)$/, ''));
     for (const word of Object.values(STATE_WORD)) expect(guide).toContain(`| ${word} |`);
   });

@@ -43,7 +43,7 @@ describe('a run is good', () => {
 });
 
 describe('the first screen', () => {
-  it('tells rows, what is open, who differs most and in what, and what to do, before any cost', () => {
+  it('tells rows, what is open, who differs most and in what, and what to do, directly below the verdict', () => {
     const keys = counts({ total: 100, unresolved: 2, unvouched: 3 });
     const lines = summarise(
       report({ keys }),
@@ -52,7 +52,13 @@ describe('the first screen', () => {
       found({ differences: { ...mostly, rows: 97, rowsAgreed: 95 } }),
     );
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
-    const screen = lines.slice(0, 24).join(' ').replace(/\s+/g, ' ');
+    const screen = lines
+      .slice(
+        0,
+        lines.findIndex((line) => line.startsWith('  Keys')),
+      )
+      .join(' ')
+      .replace(/\s+/g, ' ');
     for (const part of [
       'Rows 95 agreed, 2 in part, of 100 keys',
       'Open 5 keys: 2 unresolved, 3 unvouched',

@@ -63,6 +63,8 @@ describe('the gallery says what happens', () => {
     if (title !== 'Collusion') return;
     const [one, other] = trace!.byzantine.map((bank) => trace!.own[bank]);
     expect(one).toEqual(other);
+    // A bank that falsified is shown as Byzantine, and never with the state of a bank that agreed.
+    expect(trace!.changes.filter(({ bank, state }) => state && trace!.byzantine.includes(bank))).toEqual([]);
     expect(trace!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
   });
 

@@ -1,0 +1,219 @@
+// The three answers with which every report opens: who attacked, whether the honest banks hold one root, and what that
+// cost. The terminal and the page show the same words. Each answer says only what its source can know: a dry run knows
+// its attackers, whereas a node knows only what a seal proves.
+import { quotedName } from '../../data/resolve/bank-names.js';
+import type { BankReport, Report } from '../model/report.js';
+import { evidenceOf, excessInWords, isAttacker, STATE_WORD, shownState } from './bank-words.js';
+import { differingKeysByBank, type Findings, fewNames, isSound, MAX_NAMED_BANKS } from './findings.js';
+import { byteSize, comparedWith, counted, grouped } from './numbers.js';
+
+/** The answer to one question about a run. */
+export interface Answer {
+  /** The subject in one word, such as `Attack`. */
+  readonly topic: string;
+  /** The answer in a few words, without a full stop. */
+  readonly headline: string;
+  readonly tone: 'good' | 'odd' | 'bad' | 'plain';
+  /** The result root in hex, if the headline refers to one. */
+  readonly root?: string;
+  /** The sizes to draw as bars on one linear scale. The first is that of the run itself. */
+  readonly bars?: readonly { readonly name: string; readonly bytes: number }[];
+  /** Whole sentences that explain the headline. */
+  readonly details: readonly string[];
+}
+
+/** The command that made a run, which decides the options that an answer names. */
+export type RunCommand = 'reconcile' | 'simulate';
+
+/** Returns the answers on the attack, the agreement and the bytes of a dry run. */
+export function overviewOfRun(report: Report, findings: Findings, command: RunCommand): Answer[] {
+  return [attackAnswer(report, findings, command), agreementAnswer(report, command), bytesAnswer(report)];
+}
+
+/** The facts that a seal proves about its epoch. */
+export interface SealedFacts {
+  /** The number of banks in the consortium. */
+  readonly banks: number;
+  /** The number of banks that signed the result. */
+  readonly signers: number;
+  /** The result root, in hex. */
+  readonly root: string;
+  /** The evidence in the seal: the name of the accused bank, and what it did. */
+  readonly proven: readonly { readonly bank: string; readonly fault: string }[];
+}
+
+/** Returns the answers that a node can give. There is none on bytes, because it cannot measure those of other banks. */
+export function overviewOfSeal({ banks, signers, root, proven }: SealedFacts): Answer[] {
+  const accused = [...new Set(proven.map(({ bank }) => bank))];
+  return [
+    {
+      topic: 'Attack',
+      headline:
+        accused.length === 0 ? 'No attack is proven' : `${subjectOf(accused, banks)} broke the protocol`,
+      tone: accused.length === 0 ? 'plain' : 'bad',
+      details: [
+        ...proven.map(({ bank, fault }) => `${quotedName(bank)} ${fault}.`),
+        'A node knows only the attacks that the seal proves. It cannot tell false data from mistakes, or silence from an outage.',
+      ],
+    },
+    {
+      topic: 'Agreement',
+      headline: `${grouped(signers)} of ${counted(banks, 'bank')} signed this root`,
+      tone: 'good',
+      root,
+      details: [
+        ROOT_MEANING,
+        ...(signers < banks ? ['Other banks may hold it too, because a seal does not wait for all.'] : []),
+      ],
+    },
+  ];
+}
+
+const ROOT_MEANING = 'The root is a hash of the whole agreed table.';
+
+/** Names a few banks as the subject of a sentence, and counts many. */
+function subjectOf(names: readonly string[], banks: number): string {
+  if (names.length > MAX_NAMED_BANKS) return `${grouped(names.length)} of ${counted(banks, 'bank')}`;
+  const quoted = names.map(quotedName);
+  const last = quoted.pop()!;
+  return quoted.length === 0 ? last : `${quoted.join(', ')} and ${last}`;
+}
+
+/** The most strategies that are described. The table of banks names the others. */
+const MAX_STRATEGIES = 4;
+
+function attackAnswer(report: Report, findings: Findings, command: RunCommand): Answer {
+  const attackers = report.perBank.filter(isAttacker);
+  if (attackers.length === 0)
+    return {
+      topic: 'Attack',
+      headline: 'No attacker was simulated',
+      tone: 'plain',
+      details: [howToAttack(report, command)],
+    };
+  const names = attackers.map(({ id }) => id);
+  const strategies = [...new Set(attackers.map(({ adversary }) => adversary))];
+  const differing = differingKeysByBank(findings);
+  const details = strategies.slice(0, MAX_STRATEGIES).map((strategy) => {
+    const group = attackers.filter(({ adversary }) => adversary === strategy);
+    const first = group[0]!;
+    const who = names.length === 1 ? 'Strategy' : `${fewNames(group.map(({ id }) => id))}, strategy`;
+    const how = first.attack === null ? '' : `: ${first.attack}`;
+    const fate = group.length === 1 ? fateOf(first, differing.get(first.id) ?? 0) : fatesOf(group, differing);
+    return `${who} “${strategy}”${how}. ${fate}.`;
+  });
+  const rest = strategies.length - MAX_STRATEGIES;
+  if (rest > 0)
+    details.push(`The table of banks lists ${counted(rest, 'more strategy', 'more strategies')}.`);
+  const headline = `${subjectOf(names, report.banks)} ${names.length === 1 ? 'was an attacker' : 'were attackers'}`;
+  return { topic: 'Attack', headline, tone: 'bad', details };
+}
+
+/** Names the option that adds an attacker to a run that has none. */
+function howToAttack({ parameters }: Report, command: RunCommand): string {
+  if (command === 'reconcile') return 'Add one with --adversary BANK=falsify.';
+  const { adversaries = 'none' } = parameters;
+  return adversaries === 'none'
+    ? 'Add attackers with --adversary falsify,equivocate.'
+    : '--adversary had no effect, because the number of Byzantine banks is 0. Set it with --actual-faults.';
+}
+
+/** Describes what became of an attacker that differs from the result on `keys` keys. */
+function fateOf(bank: BankReport, keys: number): string {
+  if (bank.state === 'faulty') return `It is proven faulty: it ${evidenceOf(bank)}`;
+  if (keys > 0) return `It was outvoted on ${counted(keys, 'key')}`;
+  return `Its final state is “${STATE_WORD[shownState(bank, keys)]}”`;
+}
+
+/** Counts the final states of several attackers. */
+function fatesOf(group: readonly BankReport[], differing: ReadonlyMap<string, number>): string {
+  const words = group.map((bank) => STATE_WORD[shownState(bank, differing.get(bank.id) ?? 0)]);
+  const counts = [...new Set(words)].map(
+    (word) => `${grouped(words.filter((each) => each === word).length)} × “${word}”`,
+  );
+  return `Their final states: ${counts.join(', ')}`;
+}
+
+function agreementAnswer(report: Report, command: RunCommand): Answer {
+  const honest = report.perBank.filter((bank) => !isAttacker(bank));
+  // Without a simulated attacker, nobody knows whether the banks behind real files are honest.
+  const noun = honest.length < report.perBank.length || command === 'simulate' ? 'honest bank' : 'bank';
+  if (!report.agreement)
+    return { topic: 'Agreement', headline: disagreementOf(honest, noun), tone: 'bad', details: [] };
+  const root = report.resultRoot;
+  const holders = honest.filter(({ resultRoot }) => resultRoot === root).length;
+  const headline = holdersInWords(holders, honest.length, noun);
+  const answer = { topic: 'Agreement', headline, root };
+  if (!isSound(report))
+    return {
+      ...answer,
+      headline: `${headline}, but it may be wrong`,
+      tone: 'bad',
+      details: ['Do not use this result: a guarantee did not hold.'],
+    };
+  const details = [[ROOT_MEANING, ...reconcileCallsInWords(report, command)].join(' ')];
+  if (excessInWords(report) !== null)
+    return { ...answer, headline: `${headline}, but nothing guarantees it`, tone: 'odd', details };
+  return { ...answer, tone: holders === honest.length ? 'good' : 'odd', details };
+}
+
+function holdersInWords(holders: number, all: number, noun: string): string {
+  if (holders < all)
+    return `${grouped(holders)} of ${counted(all, noun)} ${holders === 1 ? 'holds' : 'hold'} this root`;
+  return all === 1 ? `The only ${noun} holds this root` : `All ${counted(all, noun)} hold the same root`;
+}
+
+function disagreementOf(honest: readonly BankReport[], noun: string): string {
+  const roots = honest.flatMap(({ resultRoot }) => resultRoot ?? []);
+  const distinct = new Set(roots).size;
+  if (distinct === 0) return `The ${noun}s reached no common result`;
+  if (distinct > 1) return `The ${noun}s hold ${grouped(distinct)} different roots`;
+  return `Only ${grouped(roots.length)} of ${counted(honest.length, noun)} reached a result`;
+}
+
+/** Says on how many keys the reconcile function ran. Naive broadcast does not call it. */
+function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, command: RunCommand): string[] {
+  if (protocol === 'naive') return [];
+  const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
+  if (reconcileCalls > 0) return [`${ran} without a clear majority.`];
+  if (keys.disputed > 0) return [`${ran}, because no disputed record was opened.`];
+  const hint = command === 'simulate' ? ['Add disputes with --disputed 0.01.'] : [];
+  return [`${ran}, because none was disputed.`, ...hint];
+}
+
+/** Compares the bytes with naive broadcast. A run that failed achieved nothing, so it is not compared. */
+function bytesAnswer(report: Report): Answer {
+  const { naive, epochs, protocol } = report;
+  // The epoch's bytes alone would overstate the saving under the private profile.
+  const oprfBytes = report.oprf?.bytes ?? 0;
+  const bytes = report.bytes.total + oprfBytes;
+  const scope = [
+    ...(oprfBytes > 0 ? [`This includes ${byteSize(oprfBytes)} for the OPRF of the private profile.`] : []),
+    ...(epochs > 1 ? [`These are the bytes of the last of ${grouped(epochs)} epochs.`] : []),
+  ];
+  const uncompared = (...details: string[]): Answer => ({
+    topic: 'Bytes',
+    headline: `${byteSize(bytes)} sent`,
+    tone: 'plain',
+    details: [...details, ...scope],
+  });
+  if (!isSound(report)) return uncompared('A run that failed is not compared.');
+  if (protocol === 'naive') return uncompared(NAIVE_MEANING);
+  if (naive === null) return uncompared('Add --baseline to compare this with broadcasting every table.');
+  const headline = comparedWith(bytes, naive.bytes, 'naive broadcast');
+  if (headline === null) return uncompared();
+  const { compressedBytes } = naive;
+  return {
+    topic: 'Bytes',
+    headline,
+    tone: bytes < naive.bytes ? 'good' : 'odd',
+    bars: [
+      { name: 'Concordat', bytes },
+      { name: 'Naive broadcast', bytes: naive.bytes },
+      ...(compressedBytes === null ? [] : [{ name: 'Naive, compressed', bytes: compressedBytes }]),
+    ],
+    details: [NAIVE_MEANING, ...scope],
+  };
+}
+
+const NAIVE_MEANING = 'In naive broadcast, each bank sends its whole table to all others.';

@@ -1,0 +1,167 @@
+import { describe, expect, it } from 'vitest';
+import type { Report } from '../../../src/report/model/report.js';
+import { widthOf } from '../../../src/report/terminal/layout.js';
+import { paintFor } from '../../../src/report/terminal/paint.js';
+import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
+import { nextSteps } from '../../../src/report/text/next-steps.js';
+import { overviewOfRun, overviewOfSeal } from '../../../src/report/text/overview.js';
+import { simulate } from '../../../src/sim/index.js';
+import { outside, page } from '../html/report-page-fixture.js';
+import { sampleBank } from '../html/sample-report.js';
+import { counts, differences, found, mostly, report } from './findings-fixture.js';
+
+const plain = paintFor({}, {});
+const falsifier = sampleBank('b', { honest: false, adversary: 'falsify', attack: 'alters its records' });
+const withAttacker = [sampleBank('a'), falsifier, sampleBank('c'), sampleBank('d')];
+const attacked = (changes: Partial<Report> = {}): Report => report({ perBank: withAttacker, ...changes });
+
+function answersOf(run: Report) {
+  const [attack, agreement, bytes] = overviewOfRun(run, found({ differences: mostly }), 'reconcile');
+  return { attack: attack!, agreement: agreement!, bytes: bytes! };
+}
+
+describe('a report opens with the attacker, the root and the bytes', () => {
+  it('in the terminal, with bars in proportion', () => {
+    const naive = { messages: 12, bytes: 4 * 567_890, compressedBytes: null };
+    const lines = summarise(attacked({ naive }), 't', plain, found({ differences: mostly }));
+    expect(lines.join('\n')).toMatch(
+      /b was an attacker.*alters its records.*outvoted on 40\s+keys.*All 3 honest banks hold the same root\s+(ab){32}.*4\.0× less.*Rows.*Next.*Keys/s,
+    );
+    const bars = lines.flatMap((line) => /^ +(?:Concordat|Naive broadcast) .*B (.+)$/.exec(line)?.[1] ?? []);
+    expect(bars).toEqual([`${'█'.repeat(10)}▎`, '█'.repeat(41)]);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
+  });
+
+  it('on the page, with bars in proportion', () => {
+    const [header] = outside(page(attacked(), { differences: mostly })).split('<main');
+    expect(header).toMatch(/b was an attacker.*hold the same root.*43× less.*rows agreed.*What to do next/s);
+    const widths = [...header!.matchAll(/<rect width="([\d.]+)%"/g)].map(([, width]) => Number(width));
+    expect(widths).toEqual([2.3, 100, 37.3]);
+  });
+});
+
+describe('the answer on the attack', () => {
+  it('says that there was none, names the option, and calls no bank honest', () => {
+    const { attack, agreement } = answersOf(report());
+    expect(attack).toMatchObject({
+      headline: 'No attacker was simulated',
+      details: [expect.stringContaining('--adversary BANK=')],
+    });
+    expect(agreement.headline).toBe('All 4 banks hold the same root');
+  });
+
+  it('groups many attackers by strategy, and the table still lists each', () => {
+    const perBank = Array.from({ length: 100 }, (_, i) =>
+      sampleBank(`bank-${i}`, i < 33 ? { adversary: 'crash', state: i < 30 ? 'silent' : 'agreed' } : {}),
+    );
+    const run = report({ banks: 100, faults: 33, perBank });
+    expect(answersOf(run).attack).toMatchObject({
+      headline: '33 of 100 banks were attackers',
+      details: [expect.stringMatching(/and 29 more, strategy “crash”.*30 × “silent”, 3 × “not caught”/)],
+    });
+    expect(summariseSimulation(run, plain).filter((line) => line.includes('│ Byzantine'))).toHaveLength(33);
+  });
+
+  it('of a node claims only what the seal proves', () => {
+    const seal = { banks: 4, signers: 3, root: 'ab', proven: [] };
+    expect(overviewOfSeal(seal).map(({ headline }) => headline)).toEqual([
+      'No attack is proven',
+      '3 of 4 banks signed this root',
+    ]);
+    const [attack] = overviewOfSeal({ ...seal, proven: [{ bank: 'd', fault: 'signed twice' }] });
+    expect(attack!.headline).toBe('d broke the protocol');
+    expect(attack!.details).toContain('d signed twice.');
+  });
+});
+
+describe('the answer on agreement', () => {
+  it.each([
+    [[null, null, null], 'The honest banks reached no common result'],
+    [['aa', null, 'aa'], 'Only 2 of 3 honest banks reached a result'],
+    [['aa', 'bb', 'aa'], 'The honest banks hold 2 different roots'],
+  ])('shows no root if the honest banks hold %j', (roots, headline) => {
+    const perBank = [falsifier, ...roots.map((resultRoot, i) => sampleBank(`h${i}`, { resultRoot }))];
+    const { agreement } = answersOf(report({ agreement: false, perBank }));
+    expect(agreement).toEqual({ topic: 'Agreement', headline, tone: 'bad', details: [] });
+  });
+
+  it('does not count a bank that was away', () => {
+    const perBank = [...withAttacker.slice(0, 3), sampleBank('d', { resultRoot: null, state: 'behind' })];
+    expect(answersOf(report({ perBank })).agreement.headline).toBe('2 of 3 honest banks hold this root');
+  });
+
+  it('warns after a violation', () => {
+    expect(answersOf(attacked({ violations: ['x'] })).agreement).toMatchObject({
+      headline: expect.stringContaining('may be wrong'),
+      tone: 'bad',
+    });
+  });
+
+  it('promises nothing with more than f attackers, even if no violation was found', () => {
+    const run = attacked({ faults: 0 });
+    expect(answersOf(run).agreement.headline).toContain('nothing guarantees it');
+    expect(outside(page(run))).not.toMatch(/✔|guarantees held/);
+  });
+});
+
+describe('the answer on bytes', () => {
+  it('names --baseline if nothing was measured', () => {
+    const { bytes } = answersOf(report({ naive: null }));
+    expect(bytes).toMatchObject({
+      headline: '568 kB sent',
+      details: [expect.stringContaining('--baseline')],
+    });
+    expect(bytes.bars).toBeUndefined();
+  });
+
+  it.each([{ agreement: false }, { violations: ['x'] }])('claims no saving for a run with %j', (failure) => {
+    expect(answersOf(report(failure)).bytes.bars).toBeUndefined();
+    expect(summarise(report(failure), 't', plain).join(' ')).not.toContain('less than');
+  });
+
+  it('says when Concordat costs more, and counts the OPRF', async () => {
+    const { report: run } = await simulate({ banks: 4, records: 10, profile: 'private' });
+    const { bytes } = answersOf(run);
+    expect(bytes).toMatchObject({ headline: expect.stringContaining('more than naive'), tone: 'odd' });
+    expect(bytes.bars![0]!.bytes).toBe(run.bytes.total + run.oprf!.bytes);
+  });
+});
+
+it('the count of reconcile calls is the number of keys that a custom function sees at one bank', async () => {
+  let calls = 0;
+  const decide = () => void calls++;
+  const options = { banks: 4, records: 60, divergence: 0, disputed: 0.2, disclosureRateLimit: 6 };
+  const { report: run } = await simulate({ ...options, decide });
+  expect(run.reconcileCalls).toBeGreaterThan(0);
+  expect(run.reconcileCalls).toBeLessThan(run.keys.disputed);
+  expect(calls).toBe(run.banks * run.reconcileCalls);
+});
+
+describe('a known attacker', () => {
+  it('is not shown as agreed on the page', () => {
+    const rowOfAttacker = (changes: object) =>
+      /<tr><td><b>b<\/b><br>.*?<\/tr>/.exec(page(attacked(), changes))![0];
+    expect(rowOfAttacker({ differences: mostly })).toContain('<b>outvoted</b>');
+    expect(rowOfAttacker({})).toContain('<b>not caught</b>');
+  });
+
+  it('is asked for nothing', () => {
+    const ofAttacker = differences({
+      byBank: mostly.byBank.slice(0, 1),
+      unvouchedOf: [{ name: 'b', keys: 2 }],
+      unopened: [{ bank: 'b', keys: 3 }],
+    });
+    const run = report({
+      keys: counts({ unvouched: 2 }),
+      perBank: [sampleBank('a'), { ...falsifier, state: 'silent' }],
+    });
+    const tooDifferent = [{ bank: 'b', from: ['a'], keys: 99, limit: 9 }];
+    for (const each of [run, { ...run, tooDifferent }])
+      expect(nextSteps(each, found({ differences: ofAttacker }))).toEqual([
+        'Nothing: only attackers differ from the result',
+      ]);
+    expect(nextSteps(attacked(), found({ differences: mostly }))).toEqual([
+      'Let c (1 key), d (1), e (1), f (1) correct or explain where they differ, in breaks.csv',
+    ]);
+  });
+});
