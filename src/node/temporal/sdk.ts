@@ -14,7 +14,7 @@ const INSTALL =
  */
 export type TemporalError =
   /** The optional packages are missing. `install` is the command that adds them. */
-  | { readonly code: 'TEMPORAL_PACKAGES'; readonly install: string }
+  | { readonly code: 'TEMPORAL_PACKAGE_MISSING'; readonly install: string }
   /** The Temporal service cannot be reached, or refuses a call. */
   | { readonly code: 'TEMPORAL_UNAVAILABLE'; readonly address: string }
   /** The workflow failed or was cancelled. The message names each partition that has no seal. */
@@ -53,7 +53,7 @@ export const taskQueueOf = ({ bank, consortiumId }: PartitionedBank): string =>
 
 /**
  * Returns a module that imports Temporal's packages.
- * @throws `TEMPORAL_PACKAGES`
+ * @throws `TEMPORAL_PACKAGE_MISSING`
  */
 export async function withPackages<T>(loading: Promise<T>): Promise<T> {
   try {
@@ -61,7 +61,7 @@ export async function withPackages<T>(loading: Promise<T>): Promise<T> {
   } catch (cause) {
     if ((cause as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
     throw new ConcordatError<TemporalError>(
-      { code: 'TEMPORAL_PACKAGES', install: INSTALL },
+      { code: 'TEMPORAL_PACKAGE_MISSING', install: INSTALL },
       `partitions on Temporal need: ${INSTALL}`,
       { cause },
     );

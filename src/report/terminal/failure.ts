@@ -2,12 +2,16 @@ import { type ConcordatError, isConcordatError } from '../../crypto/encoding/err
 import { printable } from './printable.js';
 
 /** Matches the error codes that blame the caller's input rather than the run. */
-const BAD_INPUT =
-  /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|SCHEMA|CSV|SOURCE|STORAGE|DATASET|VALUE)_|^(TOO_MANY_FAULTS|PROFILE_HASH_PARTITION|DECISION_INVALID|CEREMONY_REFUSED|TOKEN_PACKAGE_MISSING|ZK_((PACKAGE|DEVELOPMENT_KEY)_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/;
+const BAD_INPUT = [
+  /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|CSV|SOURCE|STORAGE|DATASET|VALUE|PROFILE)_/,
+  /^(SCHEMA|DIALECT|DATE_FORMAT|CONFIG|GENERATE|NETWORK|DECISION)_INVALID$/,
+  /_PACKAGE_MISSING$/,
+  /^(TOO_MANY_FAULTS|SCHEMA_MISMATCH|CEREMONY_REFUSED|ZK_(DEVELOPMENT_KEY_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/,
+];
 
 /** Returns the exit code for an error: 2 for bad usage or unreadable input, otherwise 1. */
 export function exitCodeOf(error: unknown): 1 | 2 {
-  return isConcordatError(error) && BAD_INPUT.test(error.code) ? 2 : 1;
+  return isConcordatError(error) && BAD_INPUT.some((pattern) => pattern.test(error.code)) ? 2 : 1;
 }
 
 /**

@@ -210,6 +210,10 @@ describe('text of others', () => {
       'CSV_EMPTY',
       'SCHEMA_INVALID',
       'DATASET_DUPLICATE_KEY',
+      'DIALECT_INVALID',
+      'PROFILE_RECORDS_MISSING',
+      'SQLITE_PACKAGE_MISSING',
+      'TEMPORAL_PACKAGE_MISSING',
     ])
       expect(exitCodeOf(new ConcordatError({ code }, code))).toBe(2);
     expect(exitCodeOf(new TypeError('x'))).toBe(1);
