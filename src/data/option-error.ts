@@ -4,6 +4,7 @@ import { didYouMean } from './schema/spelling.js';
 
 /** The error for an option that was refused. */
 export type OptionError = {
+  /** The value of `option` is not allowed. */
   readonly code: 'OPTION_INVALID';
   /** The name of the option. */
   readonly option: string;

@@ -5,7 +5,9 @@ import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
 export type InputOutputError =
+  /** An argument, an option or a setting is missing or wrong. */
   | { readonly code: 'USAGE_INVALID'; readonly reason: string }
+  /** A file cannot be read, or its content is invalid. */
   | {
       readonly code: 'INPUT_UNREADABLE';
       readonly file: string;
@@ -13,6 +15,7 @@ export type InputOutputError =
       readonly column: number | null;
       readonly reason: string;
     }
+  /** A file or folder cannot be written. */
   | { readonly code: 'OUTPUT_FAILED'; readonly path: string; readonly reason: string }
   /** A file failed verification. `cause` is the code of the underlying error. */
   | { readonly code: 'NOT_VERIFIED'; readonly file: string; readonly cause: string; readonly reason: string };

@@ -5,7 +5,7 @@ import { ConcordatError } from './error.js';
  * value, which may be a misplaced secret.
  */
 export interface ArgumentError {
-  /** Indicates a bug in the calling program rather than bad data. */
+  /** An argument has the wrong type, which is a bug in the calling program rather than bad data. */
   readonly code: 'ARGUMENT_WRONG_TYPE';
   /** The name of the parameter. */
   readonly argument: string;

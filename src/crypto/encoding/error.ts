@@ -5,6 +5,8 @@
  * the message is for people. `cause` is the underlying error, if there is one. None of them contains a secret key,
  * but an error about a row may quote a value of a field that is not marked as sensitive.
  *
+ * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy.
+ *
  * @example
  * ```ts
  * import { ConcordatError, parseSchema } from 'concordat';

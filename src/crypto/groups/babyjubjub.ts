@@ -14,6 +14,7 @@ export { ORDER, scalarFromBytes, WIDE_LENGTH } from './scalars.js';
 
 /** The error for bytes that do not encode a point of the subgroup. */
 export type GroupError = {
+  /** The bytes do not encode a point of the subgroup. */
   readonly code: 'GROUP_POINT_INVALID';
   readonly reason: 'not 32 bytes' | 'not canonical, or not on the curve' | 'not in the prime-order subgroup';
 };

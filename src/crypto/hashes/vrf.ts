@@ -13,6 +13,7 @@ export const OUTPUT_LENGTH = 64;
 
 /** The error of {@link Vrf.proofToHash} for a malformed proof. */
 export type VrfError = {
+  /** The VRF proof is malformed. */
   readonly code: 'VRF_PROOF_INVALID';
   readonly reason: 'not 80 bytes' | 'Gamma is not a point' | 's is not below q';
 };

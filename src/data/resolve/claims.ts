@@ -66,7 +66,11 @@ export type Resolution =
 export type Resolver = (claims: readonly FieldClaim[], context: ResolveContext) => Resolution;
 
 /** The error that {@link canonicalClaims} throws if a bank claims two values. */
-export type ClaimError = { readonly code: 'CLAIM_BANK_TWICE'; readonly bank: number };
+export type ClaimError = {
+  /** A bank claims two values of one field. */
+  readonly code: 'CLAIM_BANK_TWICE';
+  readonly bank: number;
+};
 
 /** Returns the sort rank of a value's type. */
 const TYPE_ORDER = ['boolean', 'bigint', 'string'];

@@ -3,6 +3,7 @@ import { daysFromCivil, parseDay } from './date.js';
 
 /** The reason why a date format is invalid. */
 export type DateFormatError = {
+  /** The pattern `format` is not a valid date format. */
   readonly code: 'DATE_FORMAT_INVALID';
   readonly format: string;
   readonly reason: string;

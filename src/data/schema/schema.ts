@@ -34,7 +34,12 @@ export type { AbsencePolicy, Schema, SchemaBody } from './schema-types.js';
  * @category Errors
  * @stable
  */
-export type SchemaError = { readonly code: 'SCHEMA_INVALID'; readonly path: string; readonly reason: string };
+export type SchemaError = {
+  /** The schema is malformed, or its members contradict each other. */
+  readonly code: 'SCHEMA_INVALID';
+  readonly path: string;
+  readonly reason: string;
+};
 
 /** Throws a typed {@link SchemaError}. */
 export function schemaError(path: string, reason: string): never {

@@ -30,7 +30,12 @@ import { REDACTED } from './redaction.js';
 export type Value = bigint | string | boolean | null;
 
 /** The reason why a value is invalid. `reason` is phrased to follow the field's name. */
-export type ValueError = { readonly code: 'VALUE_INVALID'; readonly field: string; readonly reason: string };
+export type ValueError = {
+  /** A value does not fit the type or the limits of its field. */
+  readonly code: 'VALUE_INVALID';
+  readonly field: string;
+  readonly reason: string;
+};
 
 /** Throws a typed {@link ValueError}. */
 export function valueError(field: string, reason: string): never {

@@ -27,6 +27,7 @@ export interface ScratchOptions {
 
 /** A failure to store a dataset on disk. `reason` is `damaged` or a system code such as `ENOSPC`. */
 export type DatasetStorageError = {
+  /** The dataset cannot be stored on disk, or read back from there. */
   readonly code: 'STORAGE_FAILED';
   readonly path: string;
   readonly reason: string;

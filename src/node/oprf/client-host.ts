@@ -6,7 +6,7 @@ import { oprfCost } from '../../protocol/oprf/messages.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import type { OprfHostContext, TaskTracker } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
-import { type OprfEvaluationResult, oprfHostError } from './types.js';
+import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
 
 /**
  * The way in which a task ended. Only a task for a transcript gives up, as `exhausted` or `stalled`. It also ends
@@ -232,7 +232,7 @@ export class OprfClientHost {
     } else if (effect.type === 'begun') await this.file.record(effect);
     else if (effect.type === 'evidence') emit(effect);
     else if (effect.type === 'dropped')
-      emit({ type: 'refused', from: effect.from, code: `OPRF_${effect.reason.toUpperCase()}` });
+      emit({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
     else if (effect.type === 'transcript' && task) task.transcript = effect.transcript;
     else if (effect.type === 'outputs' && task?.dataset) {
       const elements = split32(effect.elements);

@@ -7,7 +7,7 @@ import { fileOperation } from '../storage/log-error.js';
 import { LogFile, type LogIdentity } from '../storage/log-file.js';
 import type { BankProgress, OprfHostContext, TaskTracker } from './context.js';
 import { openOptionalFile } from './optional-file.js';
-import { type OprfEvent, oprfHostError } from './types.js';
+import { DROP_CODES, type OprfEvent, oprfHostError } from './types.js';
 
 /**
  * The only record in the `counts` file, which stores the evaluations granted to each bank. The file is always
@@ -195,7 +195,7 @@ export class OprfServerHost {
         );
       else if (effect.type === 'send') send(effect.to, effect.bytes);
       else if (effect.type === 'dropped')
-        emit({ type: 'refused', from: client, code: `OPRF_${effect.reason.toUpperCase()}` });
+        emit({ type: 'refused', from: client, code: DROP_CODES[effect.reason] });
     }
   }
 }

@@ -117,11 +117,16 @@ export interface NodeOprf {
   status(): Promise<OprfStatus>;
 }
 
+/** The code under which a host reports a dropped message, by the reason that its client or server gives. */
+export const DROP_CODES = { unsigned: 'OPRF_UNSIGNED', misdirected: 'OPRF_MISDIRECTED' } as const;
+
 /** An error of a node's OPRF host. Its files throw `LogError`, and its state machines `OprfProtocolError`. */
 export interface OprfHostError {
   /**
-   * `OPRF_MISCONFIGURED`: the options or records do not fit the manifest. `OPRF_UNAVAILABLE`: the request
-   * cannot be served now. `OPRF_THREAD_FAILED`: a worker thread died, which stops the node.
+   * The kind of failure.
+   * - `OPRF_MISCONFIGURED`: the options or records do not fit the manifest.
+   * - `OPRF_UNAVAILABLE`: the budget is used up, no quorum has answered in time, or other requests are running.
+   * - `OPRF_THREAD_FAILED`: a worker thread died, which stops the node.
    */
   readonly code: 'OPRF_MISCONFIGURED' | 'OPRF_UNAVAILABLE' | 'OPRF_THREAD_FAILED';
   /** A human-readable explanation. */

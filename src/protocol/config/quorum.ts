@@ -2,6 +2,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 
 /** The error for a consortium that is too small for its number of faults. */
 export type QuorumError = {
+  /** There are too few banks to tolerate this many faults, or one of the numbers is invalid. */
   readonly code: 'TOO_MANY_FAULTS';
   /** n, the number of banks. */
   readonly banks: number;

@@ -5,6 +5,7 @@ import { CLASSIFICATIONS, MAX_LABEL, type Role } from './roles.js';
 
 /** The error for malformed roles. */
 export type RolesError = {
+  /** The roles of the replicated log are malformed. */
   readonly code: 'ROLES_MALFORMED';
   /** A description of the problem. */
   readonly reason: string;

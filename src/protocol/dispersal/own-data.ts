@@ -34,7 +34,11 @@ import { CommonClaims, KeyedClaims } from './keyed-claims.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
 /** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
-export type OwnDataError = { readonly code: 'OWN_DATA_NO_RECORD'; readonly id: string };
+export type OwnDataError = {
+  /** The bank tried to open a record that it does not hold. */
+  readonly code: 'OWN_DATA_NO_RECORD';
+  readonly id: string;
+};
 
 function noRecord(id: string): never {
   throw new ConcordatError<OwnDataError>(

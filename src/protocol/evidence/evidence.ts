@@ -23,6 +23,7 @@ import { type SliceRefusal, sliceRefusal } from './slice-evidence.js';
 
 /** The error for evidence that does not verify. Such evidence proves nothing about anybody. */
 export type EvidenceError = {
+  /** The evidence does not verify. */
   readonly code: 'EVIDENCE_INVALID';
   /** The check that failed. */
   readonly reason:

@@ -21,8 +21,10 @@ import type { OprfTerms } from './terms.js';
 /** The error of an OPRF client or server, or of the verification of its evidence or transcripts. */
 export interface OprfProtocolError {
   /**
-   * The cause: invalid options or arguments, counts that are damaged or of another key, or invalid evidence
-   * or transcript.
+   * The kind of failure.
+   * - `OPRF_MISUSED`: an option or argument of an OPRF client or server is invalid.
+   * - `OPRF_COUNTS_UNUSABLE`: the stored counts of granted evaluations are damaged, or belong to another key.
+   * - `OPRF_NOT_PROVEN`: the evidence proves no false answer, or the transcript proves no output.
    */
   readonly code: 'OPRF_MISUSED' | 'OPRF_COUNTS_UNUSABLE' | 'OPRF_NOT_PROVEN';
   /** An explanation for human readers. */

@@ -22,7 +22,20 @@ import type { Suite } from '../signing/suite.js';
  * for a refresh request.
  */
 export interface RotationError {
-  readonly code: `ROTATION_${'OTHER_MANIFEST' | 'BANK_UNKNOWN' | 'KEY_NOT_NEW' | 'ENDORSEMENT_INVALID' | 'APPROVAL_INVALID'}`;
+  /**
+   * The kind of failure.
+   * - `ROTATION_OTHER_MANIFEST`: the request is not for the manifest in force.
+   * - `ROTATION_BANK_UNKNOWN`: the manifest has no bank of the requested name.
+   * - `ROTATION_KEY_NOT_NEW`: one of the requested keys is the bank's current key.
+   * - `ROTATION_ENDORSEMENT_INVALID`: the request's signature is not by the bank's current key.
+   * - `ROTATION_APPROVAL_INVALID`: a bank's approval is missing, invalid or for another request.
+   */
+  readonly code:
+    | 'ROTATION_OTHER_MANIFEST'
+    | 'ROTATION_BANK_UNKNOWN'
+    | 'ROTATION_KEY_NOT_NEW'
+    | 'ROTATION_ENDORSEMENT_INVALID'
+    | 'ROTATION_APPROVAL_INVALID';
   readonly bank: string | null;
 }
 

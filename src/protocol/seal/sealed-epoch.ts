@@ -10,6 +10,7 @@ import { type Seal, sealCodec } from './seal.js';
 
 /** The error for a sealed epoch that does not extend a chain. An invalid seal throws `SealError` instead. */
 export type SealedEpochError = {
+  /** The sealed epoch does not continue the chain of the epochs before it. */
   readonly code: 'SEALED_EPOCH_INVALID';
   /** The epoch that was to be added. */
   readonly epoch: number;

@@ -17,6 +17,7 @@ export const CHECKPOINT_TIMER = 'survey';
 
 /** The error for an answer to a history request that is refused. */
 export type HistorySyncError = {
+  /** A peer sent sealed epochs that this bank did not ask for, or that are not consecutive. */
   readonly code: 'HISTORY_INVALID';
   /**
    * The problem. `not-asked`: the answer matches no request of this run of the bank. `out-of-order`: its

@@ -41,6 +41,7 @@ import { MAX_FETCH } from './statements.js';
 
 /** The reasons why the log refuses a signature. */
 export type WriteAheadLogError =
+  /** The bank has signed something in this epoch, or may have, that the new signature would contradict. */
   | { readonly code: 'WAL_CONFLICT'; readonly type: string; readonly epoch: number }
   /**
    * A reconfiguration was requested for an epoch after `latest`. If the log were lost, the bank would not

@@ -137,6 +137,7 @@ const recordCodec = struct<AuditRecord>({
 
 /** The reason why an audit log's hash chain is invalid. */
 export type AuditError = {
+  /** The audit log's hash chain is broken at `record`. */
   readonly code: 'AUDIT_BROKEN';
   /**
    * The position of the invalid record, from 0. Equal to the number of records if only the final head is

@@ -98,7 +98,7 @@ export interface StateMachine {
 
 /** The error by which a state machine fails an operation. */
 export interface OperationError {
-  /** The error code. */
+  /** The state machine has failed the operation. */
   readonly code: 'OPERATION_FAILED';
   /** The state machine's reason, 1 to 64 bytes. It is reported to the submitting bank. */
   readonly reason: string;

@@ -26,6 +26,7 @@ import { misstateField } from './falsify.js';
 
 /** The error that {@link generate} throws for an invalid option. */
 export type GenerateError = {
+  /** An option for generated data is invalid. */
   readonly code: 'GENERATE_INVALID';
   /** The name of the invalid option. */
   readonly option: string;

@@ -3,6 +3,7 @@ import type { Random } from '../../protocol/local/random.js';
 
 /** The error for an invalid network model. */
 export type NetworkError = {
+  /** A parameter of the network model is invalid. */
   readonly code: 'NETWORK_INVALID';
   /** The name of the invalid parameter. */
   readonly parameter: string;

@@ -24,6 +24,7 @@ import { zoneProblem } from './time-zone.js';
 
 /** The reason why a dialect is invalid. */
 export type DialectError = {
+  /** A member of the dialect is unknown or invalid, or contradicts another. */
   readonly code: 'DIALECT_INVALID';
   /** The invalid member, such as `decimal`, or an empty text for the dialect as a whole. */
   readonly member: string;

@@ -27,8 +27,9 @@ import { formatProblem } from '../documents.js';
 /** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {
   /** The cause. */
-  readonly code:
+  readonly code: /** The document is not a receipt, or its parts do not belong together. */
     | 'RECEIPT_MALFORMED'
+    /** The receipt belongs to another manifest. */
     | 'RECEIPT_WRONG_CONSORTIUM'
     /** Fewer than f + 1 banks signed, a bank signed twice, or a signature is invalid. */
     | 'RECEIPT_NOT_SIGNED'

@@ -9,8 +9,10 @@ import type { ClosingBalance, SourceRow } from '../../table/source-row.js';
  */
 export type BankStatementError = {
   /**
-   * The kind of failure: the file is malformed, its entries do not add up to its balances or totals, or a
-   * page is missing or a statement is repeated.
+   * The kind of failure.
+   * - `SOURCE_STATEMENT_MALFORMED`: the file is not a bank statement that can be read.
+   * - `SOURCE_STATEMENT_UNBALANCED`: the entries do not add up to the statement's balances or totals.
+   * - `SOURCE_STATEMENT_SEQUENCE`: a page is missing, or a statement is repeated.
    */
   readonly code: 'SOURCE_STATEMENT_MALFORMED' | 'SOURCE_STATEMENT_UNBALANCED' | 'SOURCE_STATEMENT_SEQUENCE';
   /** The name of the file, or `archive.zip/member` for a member of an archive. */
@@ -88,10 +90,14 @@ export class Diagnostics {
    * Rejects the file.
    * @throws {@link BankStatementError}
    */
-  refuse(line: number, reason: string, kind: 'MALFORMED' | 'UNBALANCED' | 'SEQUENCE' = 'MALFORMED'): never {
+  refuse(
+    line: number,
+    reason: string,
+    code: BankStatementError['code'] = 'SOURCE_STATEMENT_MALFORMED',
+  ): never {
     const source = this.file;
     throw new ConcordatError<BankStatementError>(
-      { code: `SOURCE_STATEMENT_${kind}`, source, line, reason },
+      { code, source, line, reason },
       `${source}:${line}: ${reason}`,
     );
   }
@@ -181,7 +187,7 @@ function checkBalances(statements: readonly BankStatement[], ofSource: Diagnosti
       diagnostics.refuse(
         closing.line,
         `the closing balance is not that of line ${opening.line} plus the entries (${entries.length}): one is missing or wrong, so export the statement again`,
-        'UNBALANCED',
+        'SOURCE_STATEMENT_UNBALANCED',
       );
     // A report without balances or entries may state no currency, but still has its place in the sequence.
     if (opening.currency) currencies.set(account, opening.currency);
@@ -191,7 +197,9 @@ function checkBalances(statements: readonly BankStatement[], ofSource: Diagnosti
   }
   for (const { closing, member } of last.values())
     if (closing.isInterim)
-      ofSource.of(member).refuse(closing.line, 'a page is missing after this one', 'SEQUENCE');
+      ofSource
+        .of(member)
+        .refuse(closing.line, 'a page is missing after this one', 'SOURCE_STATEMENT_SEQUENCE');
 }
 
 /**
@@ -209,7 +217,7 @@ function checkSequence(
   const follows = closed === amount || closed === null || amount === null;
   const skips = (count: 'number' | 'page'): boolean => !!before?.[count] && next[count] > before[count] + 1;
   if (isInterim !== (before?.closing.isInterim ?? false) || (isInterim && (!follows || skips('page'))))
-    diagnostics.refuse(line, 'a page is missing before this one', 'SEQUENCE');
+    diagnostics.refuse(line, 'a page is missing before this one', 'SOURCE_STATEMENT_SEQUENCE');
   if (before && !follows)
     diagnostics.note(
       line,
@@ -257,7 +265,11 @@ function checkRepeats(statements: readonly BankStatement[], diagnostics: Diagnos
     if (isCopy || seen.has(`${outline}\n${id}`))
       diagnostics
         .of(member)
-        .refuse(opening.line, 'this statement is in the file twice: remove one copy', 'SEQUENCE');
+        .refuse(
+          opening.line,
+          'this statement is in the file twice: remove one copy',
+          'SOURCE_STATEMENT_SEQUENCE',
+        );
     seen.add(outline).add(`${outline}\n${id}`);
     for (const { line } of again)
       diagnostics

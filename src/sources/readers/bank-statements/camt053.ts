@@ -263,7 +263,11 @@ export class CamtParser {
   /** Checks that the last message has all its pages. */
   end(): void {
     const page = this.#unfinished;
-    page?.diagnostics.refuse(page.line, 'a page is missing after this one: add it', 'SEQUENCE');
+    page?.diagnostics.refuse(
+      page.line,
+      'a page is missing after this one: add it',
+      'SOURCE_STATEMENT_SEQUENCE',
+    );
   }
 
   #document(line: number, namespace: string): void {
@@ -292,7 +296,7 @@ export class CamtParser {
       diagnostics.refuse(
         part.line,
         'a page is missing before this one: add it, or put the pages in order',
-        'SEQUENCE',
+        'SOURCE_STATEMENT_SEQUENCE',
       );
     const isLast = part.flag('MsgPgntn/LastPgInd', true);
     this.#unfinished = isLast ? undefined : { number, line: part.line, diagnostics };
@@ -432,7 +436,7 @@ export class CamtParser {
         this.diagnostics.refuse(
           part.line,
           `the entries do not have the count or sum that ${name} states; ${ASK_BANK}`,
-          'UNBALANCED',
+          'SOURCE_STATEMENT_UNBALANCED',
         );
     }
   }
@@ -464,7 +468,7 @@ function splitBatch(entry: Section, transactions: readonly Section[], diagnostic
     diagnostics.refuse(
       entry.line,
       `the transactions do not add up to their entry; ${KEEP_BATCHES}`,
-      'UNBALANCED',
+      'SOURCE_STATEMENT_UNBALANCED',
     );
   return bookings;
 }
