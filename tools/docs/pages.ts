@@ -1,5 +1,6 @@
 import { checksPage } from '../../test/checks/page.js';
 import { commandsPage } from './commands.js';
+import { errorsPage } from './errors.js';
 import { mutationsPage } from './mutations.js';
 import { packagesPage } from './packages.js';
 import { routingPage } from './routing.js';
@@ -8,6 +9,7 @@ import { routingPage } from './routing.js';
 export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   checks: checksPage,
   commands: commandsPage,
+  errors: errorsPage,
   mutations: mutationsPage,
   packages: packagesPage,
   routing: routingPage,

@@ -1,0 +1,99 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import type { Area } from '../../tools/docs/error-catalogue.js';
+import { findCodes } from '../../tools/docs/error-codes.js';
+import { errorsPage } from '../../tools/docs/errors.js';
+
+const codesIn = (source: string) => findCodes(new Map([['example.ts', source]]));
+
+describe('the search for error codes', () => {
+  it('takes each cause from the docstring or message that belongs to its code', () => {
+    const found = codesIn(`
+      /** The errors of this module. */
+      type Union =
+        | { readonly code: 'NO_DOCSTRING' }
+        /** It exceeds {@link LIMIT},
+         * by far. */
+        | { readonly code: 'OF_MEMBER' }
+        | ({ readonly code: 'AFTER_MEMBER' } & Facts);
+      /** It is alone. @stable */
+      type Alone = { readonly code: 'OF_TYPE' };
+      /** The error of a part. */
+      interface Part {
+        /** It is a part. */
+        readonly code: 'OF_CODE';
+      }
+      interface Several {
+        /**
+         * The kind of failure.
+         * - \`OF_LIST\`: it is listed.
+         * - \`OF_LIST_TOO\`: so is this.
+         */
+        readonly code: 'OF_LIST' | 'OF_LIST_TOO' | /** It has its own. */ 'OF_VALUE' | 'NOT_LISTED';
+      }
+      const FAULTS = { OF_TABLE: 'it is in a table' };`);
+    expect(Object.fromEntries(found)).toEqual({
+      NO_DOCSTRING: null,
+      OF_MEMBER: 'It exceeds `LIMIT`, by far.',
+      AFTER_MEMBER: null,
+      OF_TYPE: 'It is alone.',
+      OF_CODE: 'It is a part.',
+      OF_LIST: 'It is listed.',
+      OF_LIST_TOO: 'So is this.',
+      OF_VALUE: 'It has its own.',
+      NOT_LISTED: null,
+      OF_TABLE: 'It is in a table.',
+    });
+  });
+
+  it('finds codes that no type declares, and passes over other upper-case strings', () => {
+    const found = codesIn(`
+      function refuse(code: string, method: string) {}
+      refuse('GONE', 'POST');
+      fail('ANY_HELPER');
+      log({ code: isKnown ? error.code : 'UNKNOWN', signal: 'SIGINT', cause: 'ERR_OF_NODE' });`);
+    expect([...found.keys()]).toEqual(['GONE', 'ANY_HELPER', 'UNKNOWN']);
+  });
+
+  it('refuses a code that is assembled from parts', () => {
+    expect(() => codesIn(`fail(\`OPRF_\${reason}\`);`)).toThrow(
+      'write the codes that begin with OPRF_ in full',
+    );
+  });
+
+  it('refuses a code with two meanings', () => {
+    const source = `type A = /** Full. */ | { code: 'DISK_BAD' } /** Slow. */ | { code: 'DISK_BAD' };`;
+    expect(() => codesIn(source)).toThrow('DISK_BAD has two causes');
+  });
+});
+
+describe('the page of error codes', () => {
+  const found = codesIn(`/** A | B. */ type A = { code: 'CSV_BAD' }; fail('DISK_FULL');`);
+  const complete = { CSV_BAD: 'Correct it.', DISK_FULL: { cause: 'No space.', remedy: 'Free some.' } };
+  const page = (codes: Area['codes']) => errorsPage(found, [{ title: 'Files', codes }]);
+
+  it('has a row with the cause, the remedy and the exit code of each code', () => {
+    expect(page(complete)).toContain(
+      '| `CSV_BAD` | A \\| B. | Correct it. | 2 |\n| `DISK_FULL` | No space. | Free some. | 1 |\n',
+    );
+  });
+
+  it.each<[string, Area['codes']]>([
+    ['DISK_FULL has no remedy', { CSV_BAD: complete.CSV_BAD }],
+    ['CSV_BAD has no remedy', { ...complete, CSV_BAD: '' }],
+    ['DISK_FULL has no cause', { ...complete, DISK_FULL: 'Free some.' }],
+    ['DISK_GONE is no longer in the sources', { ...complete, DISK_GONE: complete.DISK_FULL }],
+    ['CSV_BAD has a cause in the sources already', { ...complete, CSV_BAD: complete.DISK_FULL }],
+  ])('is not generated if %s', (problem, codes) => {
+    expect(() => page(codes)).toThrow(problem);
+  });
+
+  it('names only commands and options that the command reference has', () => {
+    const commands = readFileSync('docs/generated/commands.md', 'utf8');
+    const quoted = readFileSync('docs/generated/errors.md', 'utf8').match(/`[^`\n]+`/g)!;
+    const named = quoted.join('\n').match(/--[a-z][a-z-]*|(?<=`)concordat( [a-z][a-z-]*)+/g)!;
+    const isMissing = (name: string): boolean => !new RegExp(`${name}(?![\\w-])`).test(commands);
+    expect(named.length).toBeGreaterThan(50);
+    expect(named.filter(isMissing)).toEqual([]);
+  });
+});
