@@ -156,6 +156,13 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: [],
     },
     {
+      rule: 'A receipt for a key needs the signatures of a quorum.',
+      attack: 'A removed bank and f Byzantine members sign a result of their own.',
+      code: { 'src/protocol/seal/receipts/claim.ts': ['provenEntry'] },
+      tests: { 'test/protocol/seal/receipts/receipts.test.ts': ['is refused with the keys of f + 1'] },
+      mutations: ['receipt-without-quorum'],
+    },
+    {
       rule: 'A receipt for a match needs a result that both banks signed and stated in the seal.',
       attack: 'A result without effect, or one signed later, passes for a confirmed one.',
       code: { 'src/matching/receipt.ts': ['checkMatchReceipt', 'confirms'] },

@@ -129,7 +129,7 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     )[0]!;
     const codec = resultListCodec(LEDGER);
     const result = { manifest, seal, base: outcome!.base, list: decode(codec, encode(codec, outcome!.list)) };
-    const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+    const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
     const issuer = new ReceiptIssuer(result, signatures, suite);
     const claims = ['0', '1', '5'].map((key) => checkReceipt(manifest, issuer.receipt([key]), suite).claim);
     const amountOf = (claim: VerifiedClaim) => claim.state === 'present' && claim.row[LEDGER.fields[1]!.name];

@@ -99,7 +99,7 @@ function learnt({ outcome, seal, inputs }: SealedOutput) {
 
 /** Returns the verified claim of each key's receipt. Under `private`, it is null for a key without a row. */
 function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: SealedOutput) {
-  const signatures = BANKS.flatMap((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? []);
+  const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   const present = sortedRows(outcome!).map(({ values }) => Number(values[0]));
   return KEYS.map((key) => {

@@ -203,7 +203,9 @@ export async function oprf(testbed, options) {
   const signers = join(killed.folder, `${folder}.signers.json`);
   await testbed.until(
     'signatures',
-    () => existsSync(signers) && JSON.parse(readFileSync(signers)).signatures.length > 1,
+    () =>
+      existsSync(signers) &&
+      JSON.parse(readFileSync(signers)).signatures.length >= testbed.consortium.manifest.quorum,
   );
   await killed.command('receipt', folder, manifest, '--key=7', '--absent', '--node=node.json');
   testbed.log((await killed.command('verify', '--receipt', 'receipt.json', manifest)).trim().split('\n')[0]);

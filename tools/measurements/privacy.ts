@@ -246,9 +246,7 @@ function transcriptOf({ manifest, shares }: Consortium, digest: Uint8Array): Uin
 function receiptOfAbsence({ consortium, record }: Epoch) {
   const { manifest, secrets: keys } = consortium;
   const { seal, outcome } = record.sealed[0]!;
-  const signatures = upTo(VICTIMS).flatMap(
-    (bank) => signRoot(manifest, seal, bank, keys[bank]!, suite) ?? [],
-  );
+  const signatures = upTo(VICTIMS).map((bank) => signRoot(manifest, seal, bank, keys[bank]!, suite));
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   const account = unused[record.epoch % unused.length]!;
   const transcript = manifest.oprf ? transcriptOf(consortium, keyDigestOf(account)) : undefined;

@@ -121,10 +121,10 @@ export class ResultStore {
     return keyTexts(schema, key);
   }
 
-  /** Returns whether the bank has the f + 1 signatures of an epoch's root that a receipt needs. */
+  /** Returns whether the bank has the quorum of signatures of an epoch's root that a receipt needs. */
   isSigned(epoch: number): boolean {
     const { manifest } = configurationAt(this.latest(), epoch);
-    return this.#signatures(epoch, manifest).length > manifest.faults;
+    return this.#signatures(epoch, manifest).length >= manifest.quorum;
   }
 
   /**

@@ -9,8 +9,6 @@ export type NodeError =
   | { readonly code: 'NODE_BANK_UNKNOWN'; readonly bank: string }
   /** The secrets do not match the bank's public keys in the manifest. */
   | { readonly code: 'NODE_KEYS_MISMATCH'; readonly bank: string }
-  /** The bank does not sign this epoch's result root: it has no seal of the epoch, or was not an executor. */
-  | { readonly code: 'NODE_ROOT_NOT_SIGNED'; readonly epoch: number }
   /** The node was closed. */
   | { readonly code: 'NODE_CLOSED' }
   /** The caller named an epoch other than the next one. */

@@ -4,13 +4,13 @@
 
 import { join } from 'node:path';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { decodeFrame, encodeFrame, shareTransport } from '../host/channels.js';
 import { Node } from '../host/node.js';
-import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
 import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
@@ -27,9 +27,8 @@ import { openForwarding } from './reconfiguration.js';
 import { RecordsFile } from './records-file.js';
 import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
+import { RootSignatureCollector } from './root-signature-collector.js';
 import type { Session } from './session.js';
-import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
-import { rootTopic } from './signature-topics.js';
 import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './types.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
@@ -70,7 +69,6 @@ export async function openConnectedBank(
   const { bank, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
   const linksFor = linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
-  const collectors: SealSignatureCollector[] = [];
   let periods: NodePeriods | null = null;
   const secrets = await setup.keyring.secretsOf(session.consortium);
   const links = linksFor({ manifest, identity: secrets });
@@ -79,8 +77,7 @@ export async function openConnectedBank(
       links.start((from, bytes) => {
         monitor.message('received', manifest.banks[from]!.id, bytes.length);
         const { channel, message } = decodeFrame(bytes);
-        const collector = collectors.find(({ topic }) => topic.channel === channel);
-        if (collector) collector.receive(from, message);
+        if (channel === 'receipts') collector.receive(from, message);
         else if (channel === 'start-barrier') session.step({ type: 'message', from, bytes: message });
         else if (!manifest.hasTable && (channel === 'matching' || channel === 'period-requests'))
           periods?.receive(from, channel, message);
@@ -96,22 +93,21 @@ export async function openConnectedBank(
   };
   const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
   const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
-  const host: CollectorHost = {
+  const index = manifest.indexOf(bank);
+  const collector = new RootSignatureCollector({
     manifest,
-    index: manifest.indexOf(bank),
+    index,
+    suite: setup.suite,
+    results: config.results,
+    sign: (seal) => signRoot(manifest, seal, index, secrets, setup.suite),
     firstEpoch: chain.epoch,
     history,
     linked,
     send: transport.send,
     wake: dependencies.wake,
     onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
-    onFailure: (error) => dependencies.log.alert('error', 'seal not co-signed', errorFields(error)),
-  };
-  const signRoot = (epoch: number): Promise<Uint8Array> =>
-    signStoredRoot(node, { manifest, index: host.index, secrets, suite: setup.suite }, epoch);
-  collectors.push(
-    new SealSignatureCollector(rootTopic(manifest, setup.suite, config.results, signRoot), host),
-  );
+    onFailure: (error) => dependencies.log.alert('error', 'result root not signed', errorFields(error)),
+  });
   const transports = (config.replication || setup.machine) && shareTransport(transport);
   const common = {
     manifest,
@@ -199,7 +195,7 @@ export async function openConnectedBank(
     await ending;
   };
   return {
-    collectors,
+    collector,
     replication,
     periods,
     oprf: node.oprf,

@@ -308,8 +308,8 @@ export class NodeService {
       connected,
       this.hasRecords && this.#stopAt === null && isWritten && isSuccessorChecked && epoch === session.epoch,
     );
-    for (const collector of connected.collectors) await collector.tick(session.epoch);
-    const isCollecting = connected.collectors.some((each) => each.isPending(session.epoch));
+    await connected.collector.tick(session.epoch);
+    const isCollecting = connected.collector.isPending(session.epoch);
     if (this.#stopAt !== null) {
       const isAwaiting = this.options.awaitsAll && session.isAnyBankBehind;
       return performance.now() >= this.#stopAt || !(isCollecting || session.isNeeded || isAwaiting);

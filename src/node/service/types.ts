@@ -14,7 +14,7 @@ import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 import type { RecordsFunction } from './record-reader.js';
 import type { ResultWriter } from './result-writer.js';
-import type { SealSignatureCollector } from './signature-collector.js';
+import type { RootSignatureCollector } from './root-signature-collector.js';
 
 /** The validated inputs with which a node starts. */
 export interface NodeSetup {
@@ -58,8 +58,8 @@ export interface ConnectedBank
   baseOf(epoch: number): Base | null;
   /** Deletes the bases that were stored before the one with this root. */
   pruneBases(before: Uint8Array): void;
-  /** One collector for each kind of signature that executors add after a seal. */
-  readonly collectors: readonly SealSignatureCollector[];
+  /** The collector of the signatures that receipts need. */
+  readonly collector: RootSignatureCollector;
   /** The replicated log and the decisions, if `node.json` turns them on. */
   readonly replication: (ReplicationAccess & { readonly reconfiguration: LogReconfiguration | null }) | null;
   /** Closes the links under the previous manifest. */

@@ -130,13 +130,19 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
       `Limits: the ${rateLimit}`,
     ];
   return [
-    `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it.`,
+    `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it. A Byzantine leader can make that claim without knowing the key.${twoPartyNotice(terms)}`,
     `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, oprf)}`,
     `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
     `Totals: ${totalsNotice(terms)}`,
     `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
   ];
 }
+
+/** Warns where the two parties of a record are enough honest holders for it to be disclosed. */
+const twoPartyNotice = ({ banks, faults }: PrivacyTerms): string =>
+  faults === 1
+    ? ` Among these ${banks.length} banks, it can therefore read a record that two honest banks hold. For records between two parties, use \`concordat match\`.`
+    : '';
 
 /**
  * Describes how many guesses Byzantine banks can test. Partitions share one OPRF key but have separate

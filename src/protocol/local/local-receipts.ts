@@ -34,7 +34,7 @@ export function localReceipts(
     if (!result) receiptError('RESULT_NOT_SEALED', 'the banks did not agree, so there is no result to prove');
     issuer ??= new ReceiptIssuer(
       { manifest, ...result },
-      secrets.flatMap((own, bank) => signRoot(manifest, result.seal, bank, own, suite) ?? []),
+      secrets.map((own, bank) => signRoot(manifest, result.seal, bank, own, suite)),
       suite,
     );
     try {

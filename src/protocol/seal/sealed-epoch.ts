@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
+import { type Codec, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
@@ -103,14 +103,4 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
   const { header } = seal;
   const output = leaderOutputOf(context, header.slot.view, header.vrfProof);
   return output ? chainAfter(context, sealed, output) : refuse('opening');
-}
-
-/**
- * Decodes the first seal in a page of sealed epochs from this bank's own store, without verifying it again.
- * Returns null unless it is the seal of `epoch`.
- * @throws `EncodingError`
- */
-export function sealAtHead(page: readonly Uint8Array[] | null, epoch: number, banks: number): Seal | null {
-  const seal = page?.[0] && decode(sealedEpochCodec(banks), page[0]).seal;
-  return seal?.header.epoch === epoch ? seal : null;
 }

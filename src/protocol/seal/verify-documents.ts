@@ -7,7 +7,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
 
 /**
  * Verifies a receipt against a manifest, offline. A receipt proves what a sealed result says about one key. It has Merkle proofs
- * (RFC 9162) in COSE Receipts (RFC 9942) that f + 1 banks signed, so the seal itself is not needed.
+ * (RFC 9162) in COSE Receipts (RFC 9942) that a quorum signed, so the seal itself is not needed.
  *
  * A valid receipt may say that its key is absent or undecided, and may be of any epoch. Check `key`, `epoch`, `claim.state` and
  * `dryRun` yourself. An undecided key is identified by only 64 bits.

@@ -17,7 +17,7 @@ import type { SealedOutput } from '../wire/effects.js';
  * proof of absence lets its reader test guesses of up to six neighbouring keys.
  *
  * @param sealed the `sealed` output of this bank
- * @param signatures the results of {@link signRoot} at f + 1 or more banks. Invalid ones are ignored.
+ * @param signatures the results of {@link signRoot} at a quorum of banks or more. Invalid ones are ignored.
  * @throws `RECEIPT_NOT_SIGNED` for too few valid signatures; the errors of {@link sealedTable}
  * @category Receipts and evidence
  * @experimental

@@ -1,7 +1,7 @@
 /**
  * Writes and reads the files with which `verify` and `receipt` work offline. tree.bin has a whole result: its list,
  * and every leaf of its base with record and salts. reconciled.csv is checked by writing it again from those leaves.
- * signers.json has the executors' signatures of the root.
+ * signers.json has the banks' signatures of the root.
  *
  * tree.bin is a line that names the format, followed by frames, each a length of 4 bytes and a value in the binary
  * codec. The first frame is the header, and each further one has the next {@link FRAME_LEAVES} leaves.

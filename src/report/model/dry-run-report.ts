@@ -32,7 +32,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
   /** The sealed rows, with the salts that receipts need. Omitted without a seal. */
   readonly result?: Result;
   /**
-   * The signatures of the result root that receipts need, one from each honest executor that has the seal.
+   * The signatures of the result root that receipts need, one from each honest bank that has the seal.
    */
   readonly rootSignatures?: readonly RootSignature[];
 }
@@ -152,7 +152,7 @@ export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeli
     ...(sealed?.outcome && { result: { base: sealed.outcome.base, list: sealed.outcome.list } }),
     rootSignatures: last.sealed.flatMap((output, bank) =>
       output && !adversaries.has(bank)
-        ? (signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite) ?? [])
+        ? signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite)
         : [],
     ),
     ...dryRunDetails(run, timeline),

@@ -191,7 +191,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   await until(
     () =>
       existsSync(world.at('d/results/000001.signers.json')) &&
-      world.json('d/results/000001.signers.json').signatures!.length > 1,
+      world.json('d/results/000001.signers.json').signatures!.length >= 3,
   );
   expect((await run('receipt d/results/000001 --key 2')).stderr).toBe('');
   expect(await run('verify --receipt receipt.json')).toMatchObject({ code: 0, stderr: '' });

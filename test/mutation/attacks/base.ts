@@ -20,6 +20,7 @@ import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { type KeyState, outcomesOf, requestFor, schema } from '../../data/outcome/history-fixture.js';
 import * as tables from '../../node/feeds/tables.js';
 import { consortium } from '../../protocol/fixtures/network.js';
+import { forgedReceipt } from '../../protocol/seal/receipts/forged-receipt.js';
 import type { Attacks } from './attack.js';
 
 const AGREED: KeyState = { held: [0, 0, 0, 0] };
@@ -45,7 +46,7 @@ export async function baseAttacks(): Promise<Attacks> {
       root: outcome.root,
       header: { epoch: 1, schedule: banks, inputs: banks },
     } as unknown as Seal;
-    const signatures = [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+    const signatures = [0, 1, 2].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
     const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
     const { gap: _, leaves, ...genuine } = issuer.receipt(['1'], { absence: true });
     const tree = new ResultTree(outcome);
@@ -124,6 +125,12 @@ export async function baseAttacks(): Promise<Attacks> {
       return violationIf(equalBytes(root, other!.root), 'the result root does not bind the base');
     },
 
+    'a removed bank and a Byzantine member sign a receipt for a result of their own'() {
+      const [invented] = outcomesOf([[AGREED]]);
+      const forged = forgedReceipt({ manifest, secrets, suite }, invented!, manifest.faults + 1);
+      const refusal = refusalOf(() => checkReceipt(manifest, forged, suite));
+      return violationIf(!refusal, 'a receipt proves a result that was never sealed');
+    },
     'a bank calls a decided row undecided, by an id that it made up'() {
       const [first] = outcomesOf([[AGREED, LACKING]]);
       const honest = requestFor([AGREED, UNDECIDED], first!.base);

@@ -80,7 +80,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
 
   function issuerOf({ sealed }: EpochRun) {
     const { seal, outcome } = sealed[0]!;
-    const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
+    const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
     return new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   }
   const absent = once(() =>

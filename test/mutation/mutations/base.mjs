@@ -427,6 +427,21 @@ export const base = [
     alarm: /^the result root does not bind the base/,
   },
   {
+    name: 'receipt-without-quorum',
+    fault: 'accepts a receipt that only f + 1 banks signed',
+    guarantee: 'receipts: a removed bank and f Byzantine members forge one',
+    edits: [
+      {
+        file: 'protocol/seal/receipts/claim.ts',
+        find: 'banks.size < quorum',
+        replace: 'banks.size <= sealed.manifest.faults',
+      },
+    ],
+    campaign: 'base',
+    attack: 'a removed bank and a Byzantine member',
+    alarm: /^a receipt proves a result that was never sealed/,
+  },
+  {
     name: 'undecided-without-gap',
     fault: 'accepts an undecided id without the proof that the base lacks the key',
     guarantee: 'receipts: a decided row is also proven undecided',

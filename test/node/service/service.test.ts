@@ -63,7 +63,7 @@ const COMPLETE = BANKS.map(() => 'complete');
 async function expectReceipt(bank: string, epoch: number): Promise<void> {
   const folder = `${bank}/results/00000${epoch}`;
   const signers = `${folder}.signers.json`;
-  await until(() => existsSync(world.at(signers)) && world.json(signers).signatures!.length > 1);
+  await until(() => existsSync(world.at(signers)) && world.json(signers).signatures!.length >= 3);
   const manifest = ['--manifest', `${bank}/manifest.json`];
   expect((await concordat(world.path, 'receipt', folder, '--key', '1', ...manifest)).stderr).toBe('');
   const { stdout } = await concordat(

@@ -158,9 +158,7 @@ describe('an epoch with OPRF outputs', () => {
       new Map([...outcomeFiles({ manifest, bank: 'a', sealed }), ...wholeTableFiles(sealed.outcome!)]),
     );
     folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
-    const signatures = [0, 1, 2, 3].flatMap(
-      (bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite) ?? [],
-    );
+    const signatures = [0, 1, 2, 3].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
     folder.write('o/signers.json', signaturesJson(manifest.banks, signatures));
     const verified = () => verifySealedTable(manifest, seal, folder.at('o/reconciled.csv'));
     expect(verified().rows).toBe(4);

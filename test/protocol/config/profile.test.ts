@@ -121,6 +121,12 @@ describe('the privacy notice', () => {
       /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can test 10,000 guesses every 3,600 s, and 100 more/,
     ));
 
+  it('says that a leader reads a record of two banks, but only where it can', () => {
+    const [amongFour] = privacyNotice({ ...hidden, banks: Array(4).fill(0), faults: 1 });
+    expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold.*concordat match/);
+    expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
+  });
+
   it.each(['aggregate', 'open'] as const)('says what %s statistics give away', (statistics) =>
     expect(privacyNotice({ ...hidden, parameters: { statistics } })[3]).toMatch(
       /single changed balance exactly.*isolate a bank.*shift the sum at will/,

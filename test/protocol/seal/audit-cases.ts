@@ -26,12 +26,12 @@ export interface AuditCase {
   readonly expected: object;
 }
 
-/** Returns an issuer of receipts for a sealed epoch, with the signatures of all executors. */
+/** Returns an issuer of receipts for a sealed epoch, with the signatures of all banks. */
 export function issuerOf(
   { manifest, secrets, suite }: Pick<Fixture, 'manifest' | 'secrets' | 'suite'>,
   { seal, outcome }: SealedOutput,
 ): ReceiptIssuer {
-  const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
+  const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
   return new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
 }
 

@@ -14,7 +14,7 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   sealed = new Net(fixture).start().run().output(0, 'sealed')[0] as SealedOutput;
   const { manifest, secrets, suite } = fixture;
-  signatures = [1, 3].map((bank) => signRoot(manifest, sealed.seal, bank, secrets[bank]!, suite)!);
+  signatures = [0, 1, 3].map((bank) => signRoot(manifest, sealed.seal, bank, secrets[bank]!, suite));
 });
 
 describe('the receipts that a host of the core issues', () => {
@@ -35,9 +35,9 @@ describe('the receipts that a host of the core issues', () => {
       expect(() => issue(key)).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }));
   });
 
-  it('need the signatures of f + 1 different banks', async () => {
+  it('need the signatures of a quorum of different banks', async () => {
     await expect(
-      createReceiptIssuer(fixture.manifest, sealed, [signatures[0]!, signatures[0]!]),
+      createReceiptIssuer(fixture.manifest, sealed, [signatures[0]!, signatures[1]!, signatures[1]!]),
     ).rejects.toMatchObject({
       code: 'RECEIPT_NOT_SIGNED',
     });

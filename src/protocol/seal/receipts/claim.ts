@@ -68,7 +68,7 @@ export interface VerifiedReceipt {
   readonly claim: VerifiedClaim;
   /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
-  /** The names of the banks that signed the root, more than f. */
+  /** The names of the banks that signed the root, at least a quorum. */
   readonly signers: readonly string[];
   /** The names of the fields of a present row that have no decided value. */
   readonly undecidedFields: readonly string[];
@@ -114,7 +114,7 @@ export function checkReceiptWith(
 }
 
 /**
- * Verifies that a leaf is under the root and that f + 1 banks signed the root, and returns the leaf's entry.
+ * Verifies that a leaf is under the root and that a quorum signed the root, and returns the leaf's entry.
  * @param signed the signatures verified so far, by bank; all leaves carry the same ones
  */
 function provenEntry(
@@ -139,9 +139,11 @@ function provenEntry(
     signed.set(cose.bank, cose.signature);
     banks.add(cose.bank);
   }
-  const { faults } = sealed.manifest;
-  if (banks.size <= faults)
-    receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${faults + 1} signatures that it needs`);
+  // The keys of a manifest verify its epochs for ever. If f + 1 were enough, one bank that has since left could forge a
+  // receipt together with f Byzantine members.
+  const { quorum } = sealed.manifest;
+  if (banks.size < quorum)
+    receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${quorum} signatures that it needs`);
   return bytes;
 }
 

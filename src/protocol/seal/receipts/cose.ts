@@ -4,7 +4,7 @@ import { concatBytes, equalBytes, toHex, utf8 } from '../../../crypto/encoding/b
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
 import type { Manifest } from '../../config/manifest.js';
 import type { Suite } from '../../signing/suite.js';
-import { executorsOf, type Seal } from '../seal.js';
+import type { Seal } from '../seal.js';
 
 /** The header labels of COSE (RFC 9052), CWT claims in headers (RFC 9597) and COSE Receipts (RFC 9942). */
 const LABEL = { alg: 1, kid: 4, claims: 15, iss: 1, sub: 2, vds: 395, vdp: 396, inclusion: -1 } as const;
@@ -14,7 +14,7 @@ const RFC9162_SHA256 = 1;
 const SIGN1 = Uint8Array.of(0xd2);
 
 /**
- * One bank's signature of the root of a sealed result. A receipt carries f + 1 of them.
+ * One bank's signature of the root of a sealed result. A receipt carries a quorum of them.
  *
  * @category Receipts and evidence
  * @experimental
@@ -74,7 +74,7 @@ const toBeSigned = (sealed: SealedRoot, bank: number): Uint8Array =>
 
 /**
  * Signs the root of a sealed result, so that receipts can be issued for it. Send the signature to the other banks: it
- * is public, and need not be logged. Returns null if the bank is not among the 3f + 1 that sign this epoch's result.
+ * is public, and need not be logged. Every bank signs, because a receipt needs a quorum.
  *
  * @param seal the seal of this bank's own `sealed` output. It is not verified here.
  * @param bank this bank's index in the manifest
@@ -87,8 +87,7 @@ export function signRoot(
   bank: number,
   secrets: BankSecrets,
   suite: Suite,
-): RootSignature | null {
-  if (!executorsOf(seal.header, manifest.executors).includes(bank)) return null;
+): RootSignature {
   const message = toBeSigned({ manifest, epoch: seal.header.epoch, root: seal.root }, bank);
   return { bank, signature: secrets.use('identity', (key) => suite.identity.sign(key, message)) };
 }

@@ -77,7 +77,7 @@ export class ReceiptIssuer {
 
   /**
    * Hashes the result's list. The base is read only for each receipt, and must not be pruned meanwhile.
-   * @param signatures root signatures, of which the first f + 1 valid ones of distinct banks are used
+   * @param signatures root signatures, of which the first valid ones of a quorum of banks are used
    * @throws {@link ReceiptError} `RECEIPT_NOT_SIGNED` or `RESULT_NOT_SEALED`; `ValueError`
    */
   constructor(result: SealedResult, signatures: readonly RootSignature[], suite: Suite) {
@@ -86,15 +86,15 @@ export class ReceiptIssuer {
     const taken = this.#signatures;
     for (const each of signatures)
       if (
-        taken.length <= manifest.faults &&
+        taken.length < manifest.quorum &&
         taken.every(({ bank }) => bank !== each.bank) &&
         isRootSigned(this.#sealed, each, suite)
       )
         taken.push(each);
-    if (taken.length <= manifest.faults)
+    if (taken.length < manifest.quorum)
       receiptError(
         'RECEIPT_NOT_SIGNED',
-        `the root has ${taken.length} of the ${manifest.faults + 1} signatures that a receipt needs`,
+        `the root has ${taken.length} of the ${manifest.quorum} signatures that a receipt needs`,
       );
     this.#result = result;
     this.#tree = sealedTree(result);

@@ -1,6 +1,6 @@
 /**
  * Receipts prove to a third party what a sealed result says about one key, without showing other rows. Each
- * leaf of a receipt comes with COSE Receipts (RFC 9942) of f + 1 banks, which hold a Merkle inclusion proof
+ * leaf of a receipt comes with COSE Receipts (RFC 9942) of a quorum of banks, which hold a Merkle inclusion proof
  * (RFC 9162). The proof of absence, by a gap in the base and neighbouring leaves of the sorted list, is our own addition.
  */
 
@@ -31,7 +31,7 @@ export type ReceiptError = {
     | 'RECEIPT_MALFORMED'
     /** The receipt belongs to another manifest. */
     | 'RECEIPT_WRONG_CONSORTIUM'
-    /** Fewer than f + 1 banks signed, a bank signed twice, or a signature is invalid. */
+    /** Fewer banks than a quorum signed, a bank signed twice, or a signature is invalid. */
     | 'RECEIPT_NOT_SIGNED'
     /** The leaves are under the root, but do not prove the claim. */
     | 'RECEIPT_NOT_PROVEN'
@@ -111,7 +111,7 @@ export interface ReceiptDocument {
   readonly witness?: string;
   /** The transcript that proves the OPRF output of an absent or undecided key under the `private` profile. */
   readonly transcript?: string;
-  /** One to six entries of the tree in tree order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
+  /** One to six entries of the tree in tree order, each with the COSE Receipts (RFC 9942) of a quorum of banks. */
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
 

@@ -32,7 +32,7 @@ const verdictOn = (receipt: object): string =>
 function sealed(outcome: Outcome) {
   const header = { epoch: EPOCH, schedule: BANKS, inputs: BANKS };
   const seal = { root: outcome.root, header } as unknown as Seal;
-  const signatures = [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!);
+  const signatures = [0, 1, 2].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
   return { issuer, signatures, receiptOf: (key: number) => issuer.receipt([`${key}`], { absence: true }) };
 }

@@ -19,6 +19,7 @@ import { digestOfKey, type ReceiptDocument } from '../../../../src/protocol/seal
 import type { Seal } from '../../../../src/protocol/seal/seal.js';
 import { requestOf } from '../../../data/outcome/reconcile-fixture.js';
 import { consortium } from '../../fixtures/network.js';
+import { forgedReceipt } from './forged-receipt.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -40,7 +41,7 @@ function resultOf(present: number, undecided: number, epoch = 3) {
   );
   const { root, base, list } = reconcileOutcome(requestOf(schema, 1, datasets));
   const seal = { root, header: { epoch, schedule: range(0, 4), inputs: range(0, 4) } } as unknown as Seal;
-  const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite)!);
+  const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
   const result = { manifest, seal, base, list };
   const issuer = new ReceiptIssuer(result, signatures, suite);
   return { result, signatures, issuer, of: (id: number) => issuer.receipt([String(id)], { absence: true }) };
@@ -106,14 +107,21 @@ describe('a receipt', () => {
         }
   });
 
-  it('is not made for absence unasked, from other rows, or with the signatures of f banks', () => {
+  it('is not made for absence unasked, from other rows, or with the signatures of q − 1 banks', () => {
     expect(codeOf(() => issuer.receipt(['1000']))).toBe('RECEIPT_KEY_ABSENT');
     expect(codeOf(() => new ReceiptIssuer({ ...result, base: other.result.base }, signatures, suite))).toBe(
       'RESULT_NOT_SEALED',
     );
     const one = signatures[0]!;
     expect(
-      codeOf(() => new ReceiptIssuer(result, [one, one, { ...one, bank: 1 }, { ...one, bank: 9 }], suite)),
+      codeOf(
+        () =>
+          new ReceiptIssuer(
+            result,
+            [one, one, signatures[1]!, { ...one, bank: 2 }, { ...one, bank: 9 }],
+            suite,
+          ),
+      ),
     ).toBe('RECEIPT_NOT_SIGNED');
   });
 
@@ -215,8 +223,8 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
     ({ consortiumId }) => ({ consortiumId: bentHex(consortiumId) }),
   ],
   ['f signatures', all, NOT_SIGNED, inReceipts(([one]) => [one])],
-  ['one signature twice', all, NOT_SIGNED, inReceipts(([one]) => [one, one])],
-  ['signatures in the names of others', all, NOT_SIGNED, inCose(({ bank }) => ({ bank: bank + 2 }))],
+  ['one signature twice', all, NOT_SIGNED, inReceipts(([one, two]) => [one, two, one])],
+  ['signatures in the names of others', all, NOT_SIGNED, inCose(({ bank }) => ({ bank: bank + 1 }))],
   ['signatures of another root', all, NOT_SIGNED, inCose(({ bank }) => other.signatures[bank]!)],
   ['another algorithm', all, MALFORMED, inBytes(/a40127/, 'a40126')],
   ['an attached payload', all, MALFORMED, inBytes(/f6(?=5840.{128}$)/, `5820${toHex(sealed.root)}`)],
@@ -224,6 +232,21 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['a byte after the end', all, MALFORMED, inBytes(/$/, '00')],
   ['a member that nothing proves', all, MALFORMED, () => ({ approved: true })],
 ];
+
+describe.each([
+  [4, 1],
+  [6, 1],
+  [7, 2],
+])('among %i banks with f = %i, a receipt for a result that was never sealed', (size, faults) => {
+  it('is refused with the keys of f + 1 or of q − 1 banks, and takes those of a quorum', async () => {
+    const victim = await consortium(size, faults, { schema });
+    const { quorum } = victim.manifest;
+    const codes = [faults + 1, quorum - 1, quorum].map((keys) =>
+      codeOf(() => checkReceipt(victim.manifest, forgedReceipt(victim, other.result, keys), suite)),
+    );
+    expect(codes).toEqual([NOT_SIGNED, NOT_SIGNED, 'accepted']);
+  });
+});
 
 describe('a forged receipt is refused', () => {
   it.each(FORGERIES)('with %s', (_, receipts, code, forge) => {

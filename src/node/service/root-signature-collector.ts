@@ -1,36 +1,29 @@
-import { bytes, decode, encode, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { decode, encode, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { executorsOf, type Seal } from '../../protocol/seal/seal.js';
+import { isRootSigned, type RootSignature, type SealedRoot } from '../../protocol/seal/receipts/cose.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { type Channel, encodeFrame } from '../host/channels.js';
-import { nextAttemptAt } from './schedule.js';
-
-/** The signatures of one kind on one seal. */
-export interface SignatureSet {
-  /** The verified signatures by bank index. Initially those that were saved earlier. */
-  readonly signatures: Map<number, Uint8Array>;
-  verify(bank: number, signature: Uint8Array): boolean;
-  /** Creates this bank's signature. It may be slow, but does not block this thread. */
-  sign(): Promise<Uint8Array>;
-  /** Writes `signatures` durably. */
-  save(): void;
-}
-
-/** A kind of signature that executors add after the seal. */
-export interface SignatureTopic {
-  /** The channel that carries its messages. */
-  readonly channel: Channel;
-  /** Loads the signatures for a seal. */
-  open(seal: Seal): SignatureSet;
-}
+import type { Suite } from '../../protocol/signing/suite.js';
+import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
+import { inputError } from '../../system/errors.js';
+import { expectDirectory, replaceFile } from '../../system/output.js';
+import { encodeFrame } from '../host/channels.js';
+import { epochFolder } from '../ledger/files.js';
 
 /** The services that a collector needs from its node. */
 export interface CollectorHost {
   readonly manifest: Manifest;
   readonly index: number;
+  readonly suite: Pick<Suite, 'identity'>;
+  /** The folder of the results, in which the signatures are saved. */
+  readonly results: string;
   /** The first epoch of the manifest. */
   readonly firstEpoch: number;
+  /** Signs the root of a seal with this bank's identity key. */
+  sign(seal: Seal): RootSignature;
   history(epoch: number): Promise<Uint8Array[] | null>;
   linked(): number[];
   send(to: number, bytes: Uint8Array): void;
@@ -41,8 +34,11 @@ export interface CollectorHost {
 
 /** The state of collection for one epoch. */
 interface Round {
-  readonly set: SignatureSet;
-  /** The executors whose signature is outstanding. Only the first signature from each is verified. */
+  readonly seal: Seal;
+  readonly root: SealedRoot;
+  /** The verified signatures, by bank index. */
+  readonly signatures: Map<number, Uint8Array>;
+  /** The banks whose signature is outstanding. Only the first signature from each is verified. */
   readonly awaited: Set<number>;
   readonly requesters: Set<number>;
   saved: number;
@@ -54,37 +50,34 @@ interface Round {
 const WINDOW = 8;
 const REPEAT_MS = 1000;
 /**
- * The longest time for which a node postpones stopping, or switching to the next manifest, to collect f + 1
- * signatures on the last seal.
+ * The longest time for which a node postpones stopping, or switching to the next manifest, to collect a quorum
+ * of signatures on the last seal.
  */
 export const MAX_SIGNATURE_WAIT_MS = 120_000;
 /** A message carries the sender's own signature, or null to request the receiver's. */
-const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
+const codec = struct({ epoch: u53, signature: nullable(fixed(64, 'signature')) });
 
 /**
- * Collects one kind of signature on recent seals. Each executor sends its signature to all banks, and again
- * on request. No epoch waits for this. A peer's cost to this node is bounded: for each recent epoch, the node
- * buffers and verifies one signature from it, and sends it at most one signature a second on request.
+ * Collects the signatures of recent result roots, of which a receipt needs a quorum. Every bank signs, and not only the
+ * executors, so the n − f honest banks are enough. Each sends its signature to all banks, and again on request. No epoch
+ * waits for this. A peer's cost to this node is bounded: for each recent epoch, the node buffers and verifies one
+ * signature from it, and sends it at most one signature a second on request.
  */
-export class SealSignatureCollector {
+export class RootSignatureCollector {
   /** The rounds by epoch. Null marks an epoch that the store has pruned. */
   readonly #rounds = new Map<number, Round | null>();
   readonly #arrived = new Map<number, Map<number, Uint8Array>>();
   #next: number;
-  #signAt = 0;
   #retryAt = 0;
 
-  constructor(
-    readonly topic: SignatureTopic,
-    private readonly host: CollectorHost,
-  ) {
+  constructor(private readonly host: CollectorHost) {
     this.#next = host.firstEpoch;
   }
 
-  /** Handles a message on the topic's channel. */
+  /** Handles a message on the channel `receipts`. */
   receive(from: number, bytes: Uint8Array): void {
     const message = unlessRefused(() => decode(codec, bytes));
-    if (!message) this.host.onRefused(from, 'COSIGNATURE_MALFORMED');
+    if (!message) this.host.onRefused(from, 'ROOT_SIGNATURE_MALFORMED');
     else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
     // A signature for an epoch further ahead is dropped, and requested later.
     else if (Math.abs(message.epoch - this.#next) <= WINDOW) {
@@ -125,68 +118,79 @@ export class SealSignatureCollector {
     if (!page) this.#rounds.set(epoch, null);
     if (!page?.[0]) return;
     const { seal } = decode(sealedEpochCodec(manifest.size), page[0]);
-    const set = this.topic.open(seal);
-    const awaited = new Set(
-      executorsOf(seal.header, manifest.executors).filter((bank) => !set.signatures.has(bank)),
-    );
+    const root = { manifest, epoch, root: seal.root };
+    const signatures = this.#load(root);
+    const awaited = new Set([...manifest.banks.keys()].filter((bank) => !signatures.has(bank)));
     const leaveAt = awaited.size > 0 ? performance.now() + MAX_SIGNATURE_WAIT_MS : 0;
     this.#rounds.set(epoch, {
-      set,
+      seal,
+      root,
+      signatures,
       awaited,
       requesters: new Set(),
-      saved: set.signatures.size,
+      saved: signatures.size,
       sendAt: 0,
       leaveAt,
     });
   }
 
   #advance(epoch: number, round: Round): void {
-    const { set, awaited, requesters } = round;
-    const { index, manifest } = this.host;
+    const { signatures, awaited, requesters } = round;
+    const { index, manifest, suite } = this.host;
     const now = performance.now();
     const linked = this.host.linked();
-    if (awaited.has(index) && now >= this.#signAt) void this.#sign(epoch, round);
+    if (awaited.has(index)) this.#sign(epoch, round);
     // Verifies one signature in each tick, so that messages of the next epoch are not held up.
     const arrived = [...(this.#arrived.get(epoch) ?? [])].find(([bank]) => awaited.has(bank));
     if (arrived) {
       const [from, signature] = arrived;
       awaited.delete(from);
-      if (set.verify(from, signature)) set.signatures.set(from, signature);
-      else this.host.onRefused(from, 'COSIGNATURE_INVALID');
+      if (isRootSigned(round.root, { bank: from, signature }, suite)) signatures.set(from, signature);
+      else this.host.onRefused(from, 'ROOT_SIGNATURE_INVALID');
       this.host.wake();
     }
     if (now >= round.sendAt) {
       round.sendAt = now + REPEAT_MS;
-      const own = set.signatures.get(index);
+      const own = signatures.get(index);
       for (const bank of linked) {
         if (own && requesters.delete(bank)) this.#send(bank, epoch, own);
         if (awaited.has(bank)) this.#send(bank, epoch, null);
       }
     }
-    if (set.signatures.size > round.saved) set.save();
-    round.saved = set.signatures.size;
-    if (!awaited.has(index) && (round.saved > manifest.faults || !linked.some((bank) => awaited.has(bank))))
+    if (signatures.size > round.saved) this.#save(epoch, signatures);
+    round.saved = signatures.size;
+    if (round.saved >= manifest.quorum || !linked.some((bank) => awaited.has(bank)))
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
   }
 
-  async #sign(epoch: number, { set, awaited, requesters }: Round): Promise<void> {
-    const start = performance.now();
-    this.#signAt = Number.POSITIVE_INFINITY;
-    try {
-      const signature = await set.sign();
-      set.signatures.set(this.host.index, signature);
-      awaited.delete(this.host.index);
-      requesters.clear();
-      for (const bank of this.host.linked()) this.#send(bank, epoch, signature);
-      this.#signAt = 0;
-    } catch (error) {
-      this.#signAt = nextAttemptAt(start, REPEAT_MS);
-      this.host.onFailure(error);
-    }
-    this.host.wake();
+  #sign(epoch: number, { seal, signatures, awaited, requesters }: Round): void {
+    const { bank, signature } = this.host.sign(seal);
+    signatures.set(bank, signature);
+    awaited.delete(bank);
+    requesters.clear();
+    for (const peer of this.host.linked()) this.#send(peer, epoch, signature);
+  }
+
+  /** Reads and verifies the signatures that were saved earlier. */
+  #load(root: SealedRoot): Map<number, Uint8Array> {
+    const { manifest, suite, results } = this.host;
+    const file = signersPathOf(epochFolder(results, root.epoch));
+    const saved = existsSync(file) ? readSignatures(manifest, file) : [];
+    if (!saved.every((each) => isRootSigned(root, each, suite)))
+      inputError(file, 'it has signatures of another result; move it away');
+    return new Map(saved.map(({ bank, signature }) => [bank, signature]));
+  }
+
+  #save(epoch: number, signatures: ReadonlyMap<number, Uint8Array>): void {
+    const { manifest, results } = this.host;
+    const file = signersPathOf(epochFolder(results, epoch));
+    expectDirectory(dirname(file));
+    mkdirSync(dirname(file), { recursive: true });
+    const list = [...signatures].map(([bank, signature]) => ({ bank, signature }));
+    replaceFile(file, signaturesJson(manifest.banks, list));
   }
 
   #send(to: number, epoch: number, signature: Uint8Array | null): void {
-    this.host.send(to, encodeFrame(this.topic.channel, encode(codec, { epoch, signature })));
+    this.host.send(to, encodeFrame('receipts', encode(codec, { epoch, signature })));
   }
 }
