@@ -132,6 +132,13 @@ describe('trades between two of four banks', () => {
     });
   });
 
+  it('are read under private by a Byzantine leader that does not know their keys, as the notice says', () => {
+    const run = consortium({ profile: 'private', own, strategy: 'claimant' });
+    run.runUntilLed(3);
+    expect(run.readBy(3, trades)).toEqual(trades);
+    expect(run.violations).toEqual([]);
+  });
+
   it('are handed to the other two under shared, although no bank lies', () => {
     const { read, violations } = readByOthers({ profile: 'shared' });
     expect(read).toEqual([trades, trades]);
