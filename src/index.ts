@@ -44,7 +44,6 @@ export type { KeyInput, PartialRow, Row, RowInput, RowKey } from './data/schema/
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema, parseSchema } from './data/schema/schema-json.js';
 export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
-export { Bank } from './protocol/bank.js';
 export type { ReconcileProgress } from './protocol/local/local-run.js';
 export type { BankRecords } from './protocol/local/options.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';

@@ -1,8 +1,7 @@
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
 import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
-import { type ColumnStatistics, statisticsByName } from './data/outcome/named-statistics.js';
-import { type ReconciledTable, reconciledTable } from './data/outcome/reconciled-table.js';
-import { resultRows } from './data/outcome/result.js';
+import type { ColumnStatistics } from './data/outcome/named-statistics.js';
+import type { ReconciledTable } from './data/outcome/reconciled-table.js';
 import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import type { ReconcileProgress } from './protocol/local/local-run.js';
@@ -153,15 +152,26 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   if (onProgress !== undefined && typeof onProgress !== 'function')
     optionError('onProgress', 'is not a function');
   signalOption(signal)?.throwIfAborted();
-  // Loaded on demand, so that a program that makes no dry run does not load its host and the derivation of keys.
-  const [{ setUpReconcile }, { runLocally }, { localReceipts }, documents, { shownResult }] =
-    await Promise.all([
-      import('./protocol/local/options.js'),
-      import('./protocol/local/local-run.js'),
-      import('./protocol/local/local-receipts.js'),
-      import('./protocol/seal/documents.js'),
-      import('./report/model/revealed.js'),
-    ]);
+  // Loaded on demand, so that `import 'concordat'` loads neither the protocol nor an elliptic curve.
+  const [
+    { setUpReconcile },
+    { runLocally },
+    { localReceipts },
+    documents,
+    { shownResult },
+    { resultRows },
+    { reconciledTable },
+    { statisticsByName },
+  ] = await Promise.all([
+    import('./protocol/local/options.js'),
+    import('./protocol/local/local-run.js'),
+    import('./protocol/local/local-receipts.js'),
+    import('./protocol/seal/documents.js'),
+    import('./report/model/revealed.js'),
+    import('./data/outcome/result.js'),
+    import('./data/outcome/reconciled-table.js'),
+    import('./data/outcome/named-statistics.js'),
+  ]);
   const setup = await setUpReconcile(settings, signal);
   const clock = () => performance.now();
   const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress });

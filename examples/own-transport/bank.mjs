@@ -3,9 +3,9 @@
 // a `setTimeout`.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { Bank, Dataset } from 'concordat';
+import { Dataset } from 'concordat';
 import { keys } from 'concordat/crypto';
-import { loadManifest, loadSuite, reconcileOutcome, sealDocument, sealedTable } from 'concordat/protocol';
+import { Bank, loadManifest, loadSuite, reconcileOutcome, sealDocument, sealedTable } from 'concordat/protocol';
 
 const { index, mnemonic, document, rows, links, logFile } = workerData;
 

@@ -133,8 +133,8 @@ function expectBankOptions(options: BankCoreOptions): void {
  *
  * @example
  * ```ts
- * import { Bank, Dataset, defineSchema } from 'concordat';
- * import { type Input, loadSuite, reconcileOutcome, sealedTable } from 'concordat/protocol';
+ * import { Dataset, defineSchema } from 'concordat';
+ * import { Bank, type Input, loadSuite, reconcileOutcome, sealedTable } from 'concordat/protocol';
  * import { createTestConsortium } from 'concordat/sim';
  *
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });

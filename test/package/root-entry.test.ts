@@ -1,24 +1,52 @@
+// The time of `import 'concordat'` is tested by the modules that it loads, which does not depend on the machine's speed.
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 
 const ENTRY = 'src/index.ts';
 
-it('the root entry reaches no simulator, and loads the host of dry runs only on demand', async () => {
-  const { metafile } = await build({
-    absWorkingDir: join(import.meta.dirname, '../..'),
-    entryPoints: [ENTRY],
-    bundle: true,
-    packages: 'external',
-    format: 'esm',
-    platform: 'node',
-    metafile: true,
-    write: false,
-  });
+/** The most source files that the import may load. Node.js spends about a millisecond on each, even on a small one. */
+const MAX_LOADED_FILES = 40;
+
+const { metafile } = await build({
+  absWorkingDir: join(import.meta.dirname, '../..'),
+  entryPoints: [ENTRY],
+  bundle: true,
+  packages: 'external',
+  format: 'esm',
+  platform: 'node',
+  metafile: true,
+  write: false,
+});
+
+const files = new Set([ENTRY]);
+const packages = new Set<string>();
+for (const file of files)
+  for (const { path, kind, external } of metafile.inputs[file]!.imports)
+    if (kind === 'import-statement') (external ? packages : files).add(path);
+
+it('the root entry reaches no simulator', () => {
   expect(Object.keys(metafile.inputs).filter((file) => file.startsWith('src/sim/'))).toEqual([]);
-  const eager = new Set([ENTRY]);
-  for (const file of eager)
-    for (const { path, kind, external } of metafile.inputs[file]!.imports)
-      if (kind === 'import-statement' && !external) eager.add(path);
-  expect([...eager].filter((file) => /^src\/(protocol\/local|report)\//.test(file))).toEqual([]);
+});
+
+it('the root entry loads only schemas and datasets, and the protocol when a function is called', () => {
+  const needed = /^src\/(data\/(schema\/|records\/|option-error)|crypto\/encoding\/)/;
+  expect([...files].filter((file) => !needed.test(file)).sort()).toEqual([
+    'src/crypto/hashes/hash.ts',
+    'src/crypto/hashes/node-crypto.ts',
+    'src/crypto/hashes/sha256.ts',
+    'src/index.ts',
+    'src/protocol/seal/verify-seal.ts',
+    'src/reconcile.ts',
+  ]);
+  expect(files.size).toBeLessThanOrEqual(MAX_LOADED_FILES);
+});
+
+it('the root entry loads only the packages that its synchronous functions need', () => {
+  expect([...packages].sort()).toEqual([
+    '@noble/hashes/hmac.js',
+    '@noble/hashes/sha2.js',
+    '@noble/hashes/utils.js',
+    'valibot',
+  ]);
 });

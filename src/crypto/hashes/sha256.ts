@@ -3,7 +3,7 @@
 
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
-import { nodeCrypto } from './node-crypto.js';
+import { type NodeCrypto, nodeCrypto } from './node-crypto.js';
 
 /** The length of a digest, in bytes. */
 const DIGEST_LENGTH = 32;
@@ -36,11 +36,22 @@ const pairViews = Array.from({ length: 64 }, (_, i) =>
   scratch.subarray(PAIR_LENGTH * i, PAIR_LENGTH * (i + 1) + 1),
 );
 
-const host = nodeCrypto();
-/** The native module. Null also in runtimes that imitate `node:crypto` without its one-shot `hash`. */
-const native = typeof host?.hash === 'function' ? host : null;
+let nativeModule: NodeCrypto | null | undefined;
+
+/**
+ * Returns `node:crypto`, which is loaded at the first hash to keep imports fast. Returns null also in runtimes that imitate it
+ * without its one-shot `hash`.
+ */
+function nativeCrypto(): NodeCrypto | null {
+  if (nativeModule === undefined) {
+    const host = nodeCrypto();
+    nativeModule = typeof host?.hash === 'function' ? host : null;
+  }
+  return nativeModule;
+}
 
 function digestInto(message: Uint8Array, out: Uint8Array, at: number): void {
+  const native = nativeCrypto();
   if (!native) {
     out.set(nobleSha256(message), at);
     return;
@@ -124,6 +135,7 @@ export function sha256Each(count: number, write: WriteMessage, out: Uint8Array):
  * @returns 32 bytes
  */
 export function hmacSha256(key: Uint8Array, message: Uint8Array): Uint8Array {
+  const native = nativeCrypto();
   if (!native) return hmac(nobleSha256, key, message);
   const buffer = native.createHmac('sha256', key).update(message).digest();
   const tag = new Uint8Array(buffer);

@@ -11,6 +11,9 @@ it('gives the same digests and HMACs in a runtime without node:crypto', async ()
   const { hmacSha256, sha256, sha256Each, sha256Pairs, sha256Written } = await import(
     '../../../src/crypto/hashes/sha256.js'
   );
+  // The module is looked for once, at the first hash.
+  expect(asked).not.toHaveBeenCalled();
+  sha256(message(0));
   expect(asked).toHaveBeenCalledWith('node:crypto');
   asked.mockRestore();
   for (const key of [0, 32, 64, 65].map(message))
