@@ -1,6 +1,5 @@
-// The checks that verifier.ts imports on demand. They are gathered in one module so that a bundler makes one chunk of them.
+// The checks of evidence and of reconfigurations, which verifier.ts imports on demand. A bundler keeps every export of a module
+// that is imported dynamically, so this one has only what `verifySeal` can need.
 export { manifestInForce } from '../reconfiguration/document.js';
 export { defaultSuite } from '../signing/suite.js';
 export { checkSeal } from './check-seal.js';
-export { checkPartitionSeals, checkPartitions, partitionsSummary } from './partitions.js';
-export { checkReceipt } from './receipts/check-receipt.js';

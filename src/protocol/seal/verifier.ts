@@ -1,6 +1,6 @@
 /**
  * The steps that the functions of `concordat/verify` share. An ordinary seal or receipt needs only signatures, so everything else
- * is imported on demand, from full-verifier.ts. test/package/bundles.test.ts limits the size of what this file imports statically.
+ * is imported on demand. test/package/bundles.test.ts limits the size of what this file imports.
  */
 
 import { loadBls } from '../../crypto/bls/load.js';
@@ -32,7 +32,7 @@ interface Verifier {
   readonly inForce: Manifest;
 }
 
-/** Loads the checks that an ordinary seal or receipt does not need, with the complete suite. */
+/** Loads the checks of evidence and of reconfigurations, with the complete suite. */
 export async function loadFullVerifier() {
   const verifier = await import('./full-verifier.js');
   return { ...verifier, suite: verifier.defaultSuite(await loadBls()) };

@@ -40,7 +40,8 @@ export async function verifyReceipt(
   const { inForce, suite } = await manifestsFor(manifest, receipt, options);
   const { transcript } = (receipt ?? {}) as { transcript?: unknown };
   if (transcript === undefined) return checkReceiptWith(inForce, receipt, suite, null);
-  return (await loadFullVerifier()).checkReceipt(inForce, receipt, suite);
+  const { checkReceipt } = await import('./receipts/check-receipt.js');
+  return checkReceipt(inForce, receipt, suite);
 }
 
 /**
@@ -60,7 +61,8 @@ export async function sealOverSeals(
     manifest: part?.manifest,
     seal: part?.seal,
   }));
-  const { suite, checkPartitionSeals, partitionsSummary } = await loadFullVerifier();
+  const { suite } = await loadFullVerifier();
+  const { checkPartitionSeals, partitionsSummary } = await import('./partitions.js');
   const verified = checkPartitionSeals(readManifest(parts[0]?.manifest, suite), partitions, suite);
   return { ...partitionsSummary(verified), partitions: partitions as PartitionsDocument['partitions'] };
 }
@@ -79,6 +81,7 @@ export async function sealOverSeals(
  * @experimental
  */
 export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
-  const { suite, checkPartitions } = await loadFullVerifier();
+  const { suite } = await loadFullVerifier();
+  const { checkPartitions } = await import('./partitions.js');
   return checkPartitions(readManifest(manifest, suite), document, suite);
 }
