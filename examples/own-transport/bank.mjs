@@ -5,7 +5,14 @@ import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } f
 import { parentPort, workerData } from 'node:worker_threads';
 import { Dataset } from 'concordat';
 import { keys } from 'concordat/crypto';
-import { Bank, loadManifest, loadSuite, reconcileOutcome, sealDocument, sealedTable } from 'concordat/protocol';
+import {
+  Bank,
+  loadManifest,
+  loadSuite,
+  reconcileOutcome,
+  sealDocument,
+  sealedTable,
+} from 'concordat/protocol';
 
 const { index, mnemonic, document, rows, links, logFile } = workerData;
 

@@ -10,7 +10,8 @@ import { Installed } from './installed.js';
 
 /** The limits in bytes, gzipped. */
 const MAX_VERIFY_LOADED = 90_000;
-const MAX_VERIFY_IN_ONE_FILE = 150_000;
+const MAX_VERIFY_IN_ONE_FILE = 110_000;
+const MAX_VERIFY_SEAL_IN_ONE_FILE = 100_000;
 const MAX_SHAMIR = 15_000;
 
 const TREE_BUILDER = /node_modules\/(merkletreejs|buffer)\//;
@@ -67,7 +68,7 @@ describe('concordat/verify', async () => {
     for (const file of split.outputs.keys()) if (!loaded.has(file)) rmSync(join(directory, file));
     expect(await resultsOf(ordinary)).toMatchObject(expectedOf(ordinary));
     expect(await resultsOf(onDemand)).toEqual(
-      onDemand.map(() => ({ failed: expect.stringContaining('full-verifier') })),
+      onDemand.map(() => ({ failed: expect.stringMatching(/full-verifier|check-receipt/) })),
     );
   });
 
@@ -78,6 +79,16 @@ describe('concordat/verify', async () => {
     const cases = [...ordinary, ...onDemand];
     expect(await resultsOf(cases)).toMatchObject(expectedOf(cases));
   });
+
+  it.each(['concordat', 'concordat/verify'])(
+    'verifySeal of %s takes at most 100 kB in one file, with all checks of evidence',
+    async (entry) => {
+      await bundle(project, `export { isConcordatError, verifySeal } from '${entry}';`, directory);
+      expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_VERIFY_SEAL_IN_ONE_FILE);
+      const cases = [...ordinary, ...onDemand].filter(({ call }) => call === 'verifySeal');
+      expect(await resultsOf(cases)).toMatchObject(expectedOf(cases));
+    },
+  );
 });
 
 it('Shamir alone takes at most 15 kB, without merkletreejs or buffer', async () => {
