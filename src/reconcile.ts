@@ -5,7 +5,7 @@ import type { ReconciledTable } from './data/outcome/reconciled-table.js';
 import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import type { ReconcileProgress } from './protocol/local/local-run.js';
-import type { BankRecords } from './protocol/local/options.js';
+import type { DatasetsByBank } from './protocol/local/options.js';
 import type { ManifestDocument, SealDocument } from './protocol/seal/documents.js';
 import type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
 
@@ -19,7 +19,7 @@ export interface ReconcileOptions<S extends Schema = Schema> {
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
   /** The records of each bank, as an array of rows or a `Dataset`: `{ north: rows, south: dataset }`. */
-  readonly datasets: BankRecords<NoInfer<S>>;
+  readonly datasets: DatasetsByBank<NoInfer<S>>;
   /** The number f of Byzantine banks to tolerate. The default is the most that n banks allow, ⌊(n − 1)/3⌋. */
   readonly faults?: number;
   /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */

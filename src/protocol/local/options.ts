@@ -92,7 +92,7 @@ export interface BankDataset {
  * @category Reconciling
  * @stable
  */
-export type BankRecords<S extends Schema = Schema> =
+export type DatasetsByBank<S extends Schema = Schema> =
   | Readonly<Record<string, readonly RowInput<S>[] | Iterable<RowInput<S>> | Dataset<S>>>
   | readonly {
       /** The bank's name. */
@@ -106,7 +106,7 @@ export interface LocalRunOptions extends DryRunOptions {
   /** The schema of all datasets. A dataset whose schema has another digest is refused. */
   readonly schema: Schema;
   /** The records of each bank. */
-  readonly datasets: BankRecords;
+  readonly datasets: DatasetsByBank;
   /**
    * Determines the keys and the order of messages, so that the run can be repeated. Anyone who knows the seed can forge the seal.
    * Without a seed, both come from the platform's cryptographic randomness.

@@ -3,7 +3,7 @@ import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { resultRows } from '../../data/outcome/result.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { BankRecords } from '../../protocol/local/options.js';
+import type { DatasetsByBank } from '../../protocol/local/options.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
 import {
   type ManifestDocument,
@@ -83,7 +83,7 @@ export interface SimulateDatasetsOptions<S extends Schema = Schema> extends Cons
   /** The schema of all datasets. A dataset of any other schema is refused. */
   readonly schema: S;
   /** The records of each bank, as an array of rows or a `Dataset`: `{ north: rows, south: dataset }`. */
-  readonly datasets: BankRecords<NoInfer<S>>;
+  readonly datasets: DatasetsByBank<NoInfer<S>>;
   /** The strategy of each Byzantine bank, by the bank's name. With more than f of them, no guarantee holds. */
   readonly adversaries?: Readonly<Record<string, AdversaryName | Adversary>>;
   /**
