@@ -164,7 +164,7 @@ describe('the pages of a sample package', () => {
 
   it('begin with the entry points and their names that have examples, after the first paragraph of the README', () => {
     expect(textOfPage('index.html')).toContain(
-      'It sells things . API reference import from what it is for start with shop Opens shops. open About shop It has a history.',
+      'It sells things . API reference import from what it is for shop Opens shops. open About shop It has a history.',
     );
   });
 

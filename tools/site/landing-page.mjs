@@ -44,13 +44,13 @@ function splitAfterOpening(parts) {
 function referenceSection(project) {
   const modules = project.getChildrenByKind(ReflectionKind.Module).filter(({ name }) => name !== UNEXPORTED);
   return [
-    text('## API reference\n\n| import from | what it is for | start with |\n|---|---|---|\n'),
+    text('## API reference\n\n| import from | what it is for |\n|---|---|\n'),
     ...modules.flatMap(row),
     text('\n'),
   ];
 }
 
-/** Returns the table row of an entry point. The names to start with are those that have an example. */
+/** Returns the table row of an entry point. It links to the names that have an example. */
 function row(module) {
   const summary = firstSentence(module.comment.getShortSummary(true)).map((part) => ({
     ...part,
@@ -65,7 +65,7 @@ function row(module) {
     link(module.name, module),
     text(' | '),
     ...summary,
-    text(' | '),
+    text('<br>'),
     ...names,
     text(' |\n'),
   ];

@@ -3,7 +3,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix, resolve } from 'node:path';
-import { DefaultTheme, JSX, Renderer } from 'typedoc';
+import { DefaultTheme, JSX, ReflectionKind, Renderer } from 'typedoc';
 import { targetOf } from './modules.mjs';
 import { ReferenceContext } from './reference-context.mjs';
 
@@ -66,6 +66,7 @@ export function load(app) {
           {
             text: 'API reference',
             path: 'modules.html',
+            kind: ReflectionKind.Module,
             children: super.buildNavigation(project).filter(({ path }) => !path?.startsWith('documents/')),
           },
           ...link(order[0]),
