@@ -6,7 +6,7 @@
  * @module concordat/zk
  *
  * @categoryDescription Proving
- * Load a proving key, and give the prover to a bank or to a simulation.
+ * Load a proving key, and give the prover to a simulation.
  *
  * @categoryDescription Errors
  * Find out why the prover could not be opened, or failed.

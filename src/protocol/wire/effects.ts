@@ -117,8 +117,8 @@ interface NodeInputs {
 }
 
 /**
- * Another bank's request for the sealed epochs from a given one on. The host passes it back in its `history-
- * response` input.
+ * Another bank's request for the sealed epochs from a given one on. The host passes it back in its
+ * `history-response` input.
  *
  * @category Hosting a bank
  * @stable

@@ -48,8 +48,8 @@ export interface ProverOptions {
 }
 
 /**
- * A Groth16 prover that uses snarkjs. Pass it on as the `prover` option of a bank or a dry run. Its processes exist
- * only during a call, so it needs no closing.
+ * A Groth16 prover that uses snarkjs. Pass it to `simulate` as `prover`; a bank opens its own from `proofKeys` in
+ * its configuration. Its processes exist only during a call, so it needs no closing.
  *
  * @category Proving
  * @experimental
@@ -76,7 +76,7 @@ export interface SnarkProver extends Prover {
  * ```ts
  * import { openProver } from 'concordat/zk';
  *
- * // `concordat ceremony` has written this file. Pass the prover to `openBank` as its `prover`.
+ * // `concordat ceremony` has written this file.
  * const prover = await openProver({ keys: { file: 'ceremony/proving.zkey' }, workers: 2 });
  * console.log(prover.key.bytes.length); // 1600
  * ```
