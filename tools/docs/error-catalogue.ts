@@ -153,8 +153,6 @@ const BANK: Area = {
     NODE_KEYS_MISMATCH:
       "Use this bank's keystore for this manifest. After a key rotation, that is the new one.",
     NODE_PROVER_UNFIT: 'Set `proofKeys` to the `proving.zkey` of the ceremony that the manifest names.',
-    NODE_ROOT_NOT_SIGNED:
-      "Take the signatures for this epoch's receipts from other banks, with `concordat receipt --signers`.",
     NODE_CLOSED: 'Open the node again, and repeat the call. It resumes from its write-ahead log.',
     NODE_BUSY: 'Wait for the result of the epoch that is in progress.',
     NODE_EPOCH_OTHER: 'Ask for epoch `next`, with the records that belong to it.',
@@ -625,11 +623,11 @@ const LOGGED: Area = {
       cause: 'A peer sent a change of manifest that exceeds the size limit.',
       remedy: SAME_VERSION,
     },
-    COSIGNATURE_MALFORMED: {
+    ROOT_SIGNATURE_MALFORMED: {
       cause: 'A peer sent a malformed message while the banks collected signatures for receipts.',
       remedy: SAME_VERSION,
     },
-    COSIGNATURE_INVALID: {
+    ROOT_SIGNATURE_INVALID: {
       cause: "A peer's signature on a result's root, which receipts use, is invalid.",
       remedy: SAME_VERSION,
     },

@@ -73,7 +73,7 @@ describe('receipts of a result on a base', () => {
       const full = sealed(reconcileOutcome(requestFor(history.at(-1)!)));
       for (const key of KEYS) {
         const { claim } = checkReceipt(manifest, incremental.receiptOf(key), suite);
-        expect(claim).toEqual(full.receiptOf(key).claim);
+        expect(claim).toEqual(checkReceipt(manifest, full.receiptOf(key), suite).claim);
         expect(claim.state === 'present').toBe(findRow(outcome, digestOf(key)) !== null);
         states.add(claim.state);
       }
