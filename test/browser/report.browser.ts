@@ -181,6 +181,17 @@ describe('in a browser the page', () => {
     });
   });
 
+  it('shows the attack, the root and bars in proportion without scrolling', async () => {
+    await withPage({ width: 1280, height: 800 }, 'light', async (page) => {
+      const { y, height } = (await page.locator('.answers').boundingBox())!;
+      expect(y + height).toBeLessThanOrEqual(800);
+      const bars = page.locator('.bars rect');
+      const own = (await bars.nth(0).boundingBox())!;
+      const naive = (await bars.nth(1).boundingBox())!;
+      expect(own.width / naive.width).toBeCloseTo(567_890 / 24_400_000, 2);
+    });
+  });
+
   it('has every column and every row on A4: nothing scrolls on paper', async () => {
     // A4 at 96 dots an inch, without margins of 1 cm.
     await withPage({ width: 718, height: 1047 }, 'dark', async (page) => {

@@ -177,7 +177,7 @@ function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, comma
   const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
   if (reconcileCalls > 0) return [`${ran} without a clear majority.`];
   if (keys.disputed > 0) return [`${ran}, because no disputed record was opened.`];
-  const hint = command === 'simulate' ? ['Add disputes with --disputed 0.01.'] : [];
+  const hint = command === 'simulate' ? ['Add disputes with --disputed SHARE.'] : [];
   return [`${ran}, because none was disputed.`, ...hint];
 }
 

@@ -61,6 +61,8 @@ describe('the files of a node’s outcome', () => {
       'correct',
       'voted for the inputs',
       'sealed in epoch 0',
+      'No attack is proven',
+      'of 4 banks signed this root',
     ])
       expect(page.toLowerCase()).toContain(part.toLowerCase());
     expect(page.replace(/<script[\s\S]*?<\/script>/g, '')).not.toMatch(/naive|message delays|Run it again/);
