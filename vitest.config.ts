@@ -29,6 +29,7 @@ const REPLACING = FILES.filter((file) =>
 const ALONE = [
   ...REPLACING,
   'test/node/**/file-system.test.ts',
+  'test/node/pkcs11/*.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',

@@ -38,6 +38,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/seal/verify-documents.test.ts',
   'test/cli/commands/manifest.test.ts',
   'test/cli/commands/members.test.ts',
+  'test/node/pkcs11/commands.test.ts',
+  'test/node/pkcs11/open-bank.test.ts',
   'test/cli/loaded-modules.test.ts',
   'test/cli/commands/breaks.test.ts',
   'test/node/ledger/period-breaks.test.ts',

@@ -11,7 +11,7 @@ import {
   generateMnemonic,
 } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
-import { type UnlockOptions, unlockKeystore } from '../node/keys/keystore.js';
+import { keystoreOpener, type UnlockOptions } from '../node/keys/keystore.js';
 import { jsonText } from '../report/files/formats.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectNew } from '../system/output.js';
@@ -48,7 +48,11 @@ interface NewKeystore {
  */
 export async function newKeystore(
   path: string,
-  flags: { readonly mnemonicFile?: string; readonly passwordFile?: string; readonly kdfCost?: number },
+  flags: {
+    readonly mnemonicFile?: string;
+    readonly passwordFile?: string | undefined;
+    readonly kdfCost?: number;
+  },
   bls: Bls,
 ): Promise<NewKeystore> {
   expectNew(path);
@@ -101,6 +105,10 @@ ${rows.join('\n')}
 export const passwordFileOption = (): Option =>
   new Option('--password-file <file>', 'read the keystore’s password from this file');
 
+/** `--pin-file`. */
+export const pinFileOption = (): Option =>
+  new Option('--pin-file <file>', 'read the PIN of the bank’s hardware token from this file');
+
 /** `--max-kdf-cost`. Without it, a keystore that is more expensive to decrypt than EIP-2335's default is refused. */
 export const maxKdfCostOption = (): Option =>
   new Option(
@@ -110,11 +118,15 @@ export const maxKdfCostOption = (): Option =>
 
 /** Adds the options and the help text that a command needs to open a keystore. */
 export const addUnlockOptions = (command: Command): Command =>
-  command.addOption(passwordFileOption()).addOption(maxKdfCostOption()).addHelpText('after', PASSWORD_HELP);
+  command
+    .addOption(passwordFileOption())
+    .addOption(pinFileOption())
+    .addOption(maxKdfCostOption())
+    .addHelpText('after', PASSWORD_HELP);
 
-/** Decrypts a keystore as {@link unlockKeystore} does, and asks for the password on the terminal if necessary. */
+/** Opens a keystore as {@link keystoreOpener} does, and asks for the password or PIN on the terminal if necessary. */
 export const openKeystore = (file: string, flags: UnlockOptions, bls: Bls): Promise<BankSecrets> =>
-  unlockKeystore(file, flags, bls, keystoreTerminal);
+  keystoreOpener(flags, bls, keystoreTerminal)(file);
 
 /** Opens a keystore, passes its secrets to `use`, and erases them afterwards. */
 export async function withKeystore<T>(

@@ -141,6 +141,10 @@ export function defineSetupCommands(node: Command): void {
           'read the keystore’s password from this file, now and when the node runs',
         )
         .option(
+          '--pin-file <file>',
+          'read the PIN from this file, if `concordat token enrol --new` made the keys',
+        )
+        .option(
           '--kdf-cost <n>',
           'cost of the keystore’s key derivation: scrypt takes 2^n steps',
           wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
@@ -194,6 +198,7 @@ interface InitFlags {
   readonly listen?: string;
   readonly http?: string;
   readonly passwordFile?: string;
+  readonly pinFile?: string;
   readonly kdfCost?: number;
   readonly json?: boolean;
 }
@@ -373,11 +378,11 @@ class NewNodeFolder {
     exchange: string,
     partitions: number | null = null,
   ) {
-    const { bank, data, out = bank, passwordFile, kdfCost = 0 } = flags;
+    const { bank, data, out = bank, passwordFile, pinFile, kdfCost = 0 } = flags;
     if (data && isUrl(data)) databaseUrl(data);
     for (const flag of ['listen', 'http'] as const)
       if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
-    if (passwordFile) expectPermissions(passwordFile, 'secret');
+    for (const file of [passwordFile, pinFile]) if (file) expectPermissions(file, 'secret');
     // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
     const config = join(out, 'node.json');
     for (const marker of [config, partitionsFile(out)])
@@ -401,6 +406,10 @@ class NewNodeFolder {
   /** Generates the bank's keystore, or opens that of an interrupted run. The caller must erase the secrets. */
   async openKeys({ bls }: Suite): Promise<BankSecrets> {
     const { keystore } = this.exchange.files;
+    if (this.flags.pinFile && !existsSync(keystore))
+      usageError(
+        `--pin-file: first put new keys into the token, with \`concordat token enrol --new ${keystore}\``,
+      );
     const created = existsSync(keystore) ? null : await newKeystore(keystore, this.flags, bls);
     const secrets =
       created?.secrets ?? (await openKeystore(keystore, { ...this.flags, ...this.#limit }, bls));
@@ -475,7 +484,7 @@ class NewNodeFolder {
     agreed: AgreedConfig,
     reconfigurations: readonly unknown[] = [],
   ): Promise<void> {
-    const { bank, passwordFile } = this.flags;
+    const { bank, passwordFile, pinFile } = this.flags;
     const path = dirname(config);
     const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
@@ -502,6 +511,7 @@ class NewNodeFolder {
       keys: {
         keystore: relative(path, this.exchange.files.keystore),
         passwordFile: passwordFile && resolve(passwordFile),
+        pinFile: pinFile && resolve(pinFile),
         ...this.#limit,
       },
       transport: agreed.transport,

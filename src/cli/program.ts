@@ -69,6 +69,10 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Generate a bank’s encrypted keystore and its public-key file.',
     load: () => import('./commands/keygen.js'),
   },
+  token: {
+    summary: 'Move a bank’s keys into a hardware token (PKCS#11).',
+    load: () => import('./commands/token.js'),
+  },
   ceremony: {
     summary: 'Run the trusted setup for zero-knowledge proofs of statistics.',
     load: () => import('./commands/ceremony.js'),

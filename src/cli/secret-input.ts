@@ -7,6 +7,7 @@ import {
   type KeystoreTerminal,
   MAX_SECRET_BYTES,
   PASSWORD_VARIABLE,
+  PIN_VARIABLE,
 } from '../node/keys/keystore.js';
 import { type InputOutputError, inputError, usageError } from '../system/errors.js';
 import { readText } from '../system/input.js';
@@ -19,7 +20,8 @@ const MIN_PASSWORD = 8;
 export const PASSWORD_HELP = `
 The password is read from --password-file, else from the environment variable
 ${PASSWORD_VARIABLE}, else from a prompt on the terminal. It is never an argument,
-because other users of the machine could see that.`;
+because other users of the machine could see that. The PIN of a hardware token
+is read in the same way, from --pin-file or ${PIN_VARIABLE}.`;
 
 /**
  * Reads the password of a keystore as {@link findPassword} does, with a prompt on the terminal.
@@ -37,6 +39,7 @@ export async function readPassword(file: string | undefined, isNew: boolean): Pr
 /** The terminal of this process, for opening a keystore. */
 export const keystoreTerminal: KeystoreTerminal = {
   askPassword: () => askPassword(false),
+  askPin: async () => (process.stdin.isTTY ? askHidden('PIN of the token: ') : null),
   showProgress(text) {
     const progress = progressOn(process.stderr);
     progress.show(text);

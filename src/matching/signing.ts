@@ -49,7 +49,7 @@ export function signStatement(
   statement: MatchingStatement,
 ): Uint8Array {
   const digest = matchingDigest(manifest, statement);
-  return secrets.use('identity', (key) => suite.identity.sign(key, digest));
+  return secrets.sign(digest, suite.identity);
 }
 
 /** Returns whether `bank` is the index of a bank that signed the statement with its identity key. */

@@ -85,11 +85,13 @@ export const paceOf = (manifest: Manifest): number => manifest.parameters.delta 
 
 type PublicKeys = Pick<SetupOptions, 'manifest' | 'suite'>;
 
-const signerFor = ({ manifest, suite }: PublicKeys, purpose: string, secretKey: Uint8Array): Authenticator =>
-  identityAuthenticator({ manifest, identity: suite.identity, secretKey, purpose });
+const signerFor = (
+  { manifest, suite }: PublicKeys,
+  purpose: string,
+  secrets: BankSecrets | null,
+): Authenticator => identityAuthenticator({ manifest, identity: suite.identity, secrets, purpose });
 /** Creates an authenticator without a secret key. It verifies, and throws if asked to sign. */
-const verifierFor = (keys: PublicKeys, purpose: string): Authenticator =>
-  signerFor(keys, purpose, new Uint8Array(0));
+const verifierFor = (keys: PublicKeys, purpose: string): Authenticator => signerFor(keys, purpose, null);
 const logPurpose = (engine: string): string => `operations/${engine}/1`;
 
 interface EngineKind {
@@ -117,7 +119,7 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
   },
   pbft: {
     create(options, ms) {
-      const authenticator = countedAuthenticator(signerFor(options, 'pbft/1', options.secrets.identity));
+      const authenticator = countedAuthenticator(signerFor(options, 'pbft/1', options.secrets));
       const times = Object.fromEntries(PBFT_TIMEOUTS.map((name) => [name, ms(PBFT_DEFAULTS[name])]));
       return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
     },
@@ -166,7 +168,7 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
     ...ENGINE_KINDS[engine].create(options, (usual) => Math.ceil(usual * pace)),
     index,
     replicas: manifest.size,
-    authenticator: signerFor(options, logPurpose(engine), secrets.identity),
+    authenticator: signerFor(options, logPurpose(engine), secrets),
     consortium: (options.predecessors?.[0] ?? manifest).consortiumId,
     configuration: configurationOf(engine, options),
     roles: manifest.body.roles ?? null,

@@ -224,11 +224,16 @@ export function writeFiles(files: ReadonlyMap<string, string>): void {
 
 /**
  * Creates or replaces one file atomically. A symbolic link is followed.
+ * @param options `mode` gives the permissions of the new file
  * @throws `OUTPUT_FAILED`
  */
-export function replaceFile(path: string, content: FileContent | Uint8Array): void {
+export function replaceFile(
+  path: string,
+  content: FileContent | Uint8Array,
+  options: { readonly mode?: number } = {},
+): void {
   expectFile(path);
-  asOutput(path, () => writeAtomically(followLinks(path), content));
+  asOutput(path, () => writeAtomically(followLinks(path), content, options));
 }
 
 /** A file to create. */

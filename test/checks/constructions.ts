@@ -221,6 +221,12 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/node/transport/pipe/'],
   },
   {
+    name: 'Keys encrypted under a key in a hardware token, with AES-GCM',
+    files: ['src/node/pkcs11/token.ts'],
+    testedAgainst: 'SoftHSM 2',
+    tests: ['test/node/pkcs11/open-bank.test.ts'],
+  },
+  {
     name: 'Files of OPRF shares, encrypted under the vault key',
     files: ['src/node/oprf/share-file.ts'],
     testedAgainst: 'properties',

@@ -36,7 +36,9 @@ describe('help', () => {
     [['rotate']],
     [['rotate', 'start']],
     [['rotate', 'refresh']],
-    [['rotate', 'erase']],
+    [['token']],
+    [['token', 'enrol']],
+    [['token', 'login']],
     [['sign']],
   ])('of %j is on stdout and tells exit codes', async (command) => {
     const { code, stdout, stderr } = await concordat(cwd, ...command, '--help');

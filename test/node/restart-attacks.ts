@@ -2,6 +2,8 @@
 
 import { ok, deepStrictEqual as same } from 'node:assert';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { DeviceError } from '../../src/crypto/encoding/error.js';
+import { BankSecrets } from '../../src/crypto/keys/keys.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
@@ -62,6 +64,24 @@ export const ATTACKS: Record<string, (cluster: Cluster) => Promise<void>> = {
     const timeout = () => sentBy(cluster, VICTIM).find((message) => message.type === 'timeout');
     ok(await cluster.run(() => timeout() !== undefined));
     same(timeout()!.certificate?.value, locked, 'lock: its timeout does not report the lock');
+  },
+
+  async 'a token that fails'(cluster) {
+    const { bls, vrf, x25519, vault } = fixture.secrets[VICTIM]!;
+    const failure = new DeviceError({ code: 'TOKEN_FAILED' }, 'it was pulled out');
+    const sign = (): never => {
+      throw failure;
+    };
+    const publicKey = fixture.manifest.banks[VICTIM]!.identity;
+    const secrets = BankSecrets.withTokenKey({ bls, vrf, x25519, vault }, { publicKey, sign, erase() {} });
+    cluster.kill(VICTIM);
+    const victim = await cluster.open(VICTIM, { secrets });
+    for (const bank of ALL) begin(cluster, bank);
+    await cluster.run(() => victim.failure !== null, 500);
+    ok(victim.failure === failure, 'token: it goes on from the middle of a step');
+    await restart(cluster, VICTIM);
+    begin(cluster, VICTIM);
+    ok(await cluster.run(() => ALL.every((bank) => cluster.output(bank, 'sealed').length > 0)));
   },
 };
 

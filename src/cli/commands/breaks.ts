@@ -123,15 +123,14 @@ async function open(flags: BreaksFlags) {
   const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
   const current = latestConfiguration(genesis, config.successors, suite);
   const ledger = await ledgerOf(config, current, suite).refresh();
-  const { passwordFile, maxKdfCost } = config.keys;
-  const unlock = { ...(passwordFile && { passwordFile }), ...(maxKdfCost && { maxKdfCost }), ...flags };
+  const unlock = { ...config.keys, ...flags };
   const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
     const keystore = keystoreFile(config, current);
     expectPermissions(keystore, 'secret');
     return withKeystore(keystore, unlock, suite.bls, (secrets) => {
       // This throws if the keystore is not the bank's.
       ownIndex(ledger.manifest, config.bank, secrets, suite);
-      return use((message) => secrets.use('identity', (key) => suite.identity.sign(key, message)));
+      return use((message) => secrets.sign(message, suite.identity));
     });
   };
   return { ledger, asBank };

@@ -2,7 +2,6 @@ import { constants } from 'node:os';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { identity } from '../../crypto/keys/identity.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { readSetupFile } from '../../node/setup/bank-files.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
@@ -54,8 +53,8 @@ export function define(command: Command): void {
     expectKeystore(flags.keystore);
     await withKeystore(flags.keystore, flags, await loadBls(), (secrets) => {
       const contributor = {
-        identity: secrets.use('identity', (key) => identity.publicKey(key)),
-        sign: (digest: Uint8Array) => secrets.use('identity', (key) => identity.sign(key, digest)),
+        identity: secrets.publicIdentity(),
+        sign: (digest: Uint8Array) => secrets.sign(digest),
       };
       return run(folder, flags, (options) => contribute(options, contributor));
     });

@@ -25,6 +25,7 @@ import {
   newKeystore,
   openKeystore,
   passwordFileOption,
+  pinFileOption,
   showMnemonic,
 } from '../keystore.js';
 import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
@@ -89,6 +90,7 @@ export function define(command: Command): void {
     .addOption(lostShareOption())
     .option('--out <file>', 'where to write the keystore (default: <id>.keystore.json)')
     .addOption(passwordFileOption())
+    .addOption(pinFileOption())
     .option(
       '--kdf-cost <n>',
       `scrypt takes 2^n steps (default: ${DEFAULT_KEYSTORE_COST}); less is only for tests, and more needs --max-kdf-cost to open`,
@@ -103,6 +105,8 @@ export function define(command: Command): void {
 async function run(flags: KeygenFlags): Promise<void> {
   if (flags.keystore === undefined && flags.maxKdfCost !== undefined)
     usageError('--max-kdf-cost requires --keystore');
+  if (flags.keystore === undefined && flags.pinFile !== undefined)
+    usageError('--pin-file requires --keystore; `concordat token enrol --new` generates keys for a token');
   if (flags.keystore !== undefined)
     for (const option of ['words', 'mnemonicFile', 'out', 'kdfCost'] as const)
       if (flags[option] !== undefined)

@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { UnlockOptions } from '../../node/keys/keystore.js';
+import { keystoreOpener, type UnlockOptions } from '../../node/keys/keystore.js';
 import { expectCanSucceed } from '../../node/matching/terms.js';
 import {
   genesisConfiguration,
@@ -21,7 +21,7 @@ import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { bankName, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
-import { readPassword } from '../secret-input.js';
+import { keystoreTerminal } from '../secret-input.js';
 
 interface StepFlags extends JsonFlag, UnlockOptions {
   readonly manifest: string;
@@ -57,7 +57,7 @@ export function define(command: Command): void {
 
   step('start', start, 'Request new keys for this bank.')
     .requiredOption('--bank <name>', 'this bank’s name', bankName)
-    .option('--old <file>', 'the current keystore, which must have the same password')
+    .option('--old <file>', 'the current keystore, which must have the same password or PIN')
     .addOption(new Option('--lost', 'the current keystore is lost').conflicts('old'))
     .addOption(newKeyOption());
   step('approve', approve, 'Approve another bank’s request.')
@@ -89,13 +89,13 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
   if (old === undefined && !lost)
     usageError('give the current keystore as --old, or --lost if the bank no longer has it');
   const { suite, manifest } = await readInForce(flags);
-  // Both keystores must have one password, because a running node opens the new one with the password that it has.
-  const unlock = { ...flags, password: await readPassword(flags.passwordFile, false) };
-  await withKeystore(flags.keystore, unlock, suite.bls, async (next) => {
-    const requestWith = (current: BankSecrets | null) =>
-      rotationRequest(manifest, bank, next, current, suite, flags.newKey);
-    const request =
-      old === undefined ? requestWith(null) : await withKeystore(old, unlock, suite.bls, requestWith);
+  // Both keystores must have one password or PIN, because a running node opens the new one with the one that it has.
+  const open = keystoreOpener(flags, suite.bls, keystoreTerminal);
+  const next = await open(flags.keystore);
+  let current: BankSecrets | null = null;
+  try {
+    if (old !== undefined) current = await open(old);
+    const request = rotationRequest(manifest, bank, next, current, suite, flags.newKey);
     const folder = new RotationFolder(
       { folder: path, shares },
       new KeyRotation(manifest, request, suite),
@@ -106,7 +106,10 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
     const advice =
       'send these to every bank, and the fingerprint over a different channel; each runs `concordat rotate approve`';
     printStep(flags, folder, { files }, advice);
-  });
+  } finally {
+    current?.erase();
+    next.erase();
+  }
 }
 
 /** Approves a request, if it has the fingerprint that the operator received from the requesting bank. */

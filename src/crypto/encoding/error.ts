@@ -92,12 +92,23 @@ export function isConcordatError(
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }
 
+/**
+ * The failure of a device that a state machine calls in the middle of a step, such as a hardware token. It is never
+ * taken for the refusal of an input, because the step is half done and the state machine must not go on.
+ * @internal
+ */
+export class DeviceError<Detail extends { readonly code: string }> extends ConcordatError<Detail> {}
+
+/** Returns whether an error is a typed refusal of an input, as opposed to a bug or a {@link DeviceError}. */
+const isRefusal = (error: unknown): error is ConcordatError =>
+  error instanceof ConcordatError && !(error instanceof DeviceError);
+
 /** Returns the result of `read`, or null if it throws a {@link ConcordatError}. Other errors propagate. */
 export function unlessRefused<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof ConcordatError) return null;
+    if (isRefusal(error)) return null;
     throw error;
   }
 }
@@ -108,7 +119,7 @@ export function refusalOf(action: () => unknown): ConcordatError | null {
     action();
     return null;
   } catch (error) {
-    if (error instanceof ConcordatError) return error;
+    if (isRefusal(error)) return error;
     throw error;
   }
 }

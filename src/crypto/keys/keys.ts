@@ -18,6 +18,8 @@ export type KeysError =
   | { readonly code: 'KEYS_PASSPHRASE_INVALID' }
   /** The secrets have been erased. */
   | { readonly code: 'KEYS_ERASED' }
+  /** The identity key is inside a hardware token, so it signs but cannot be read. */
+  | { readonly code: 'KEYS_IDENTITY_IN_TOKEN' }
   /** There is no secret for this purpose. */
   | { readonly code: 'KEYS_PURPOSE_UNKNOWN' };
 
@@ -55,6 +57,17 @@ export interface SecretBytes {
   readonly vault: Uint8Array;
 }
 
+/**
+ * An identity key that signs inside a hardware token. Erasing it ends the session with the token.
+ * @internal
+ */
+export interface TokenKey extends Erasable {
+  /** The Ed25519 public key, 32 bytes. */
+  readonly publicKey: Uint8Array;
+  /** Returns the 64-byte Ed25519 signature, or throws a `DeviceError`. */
+  sign(message: Uint8Array): Uint8Array;
+}
+
 const redacted = 'BankSecrets [redacted]';
 
 const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
@@ -82,6 +95,8 @@ export class BankSecrets implements SecretBytes {
   /** The length of `#dependents` at which dead references are next removed. */
   #pruneAt = 64;
   #isErased = false;
+  /** The identity key, if it is inside a token. The bytes in its place are then zeros, and are never handed out. */
+  #tokenKey: TokenKey | null = null;
 
   /**
    * Copies the given secrets.
@@ -93,6 +108,40 @@ export class BankSecrets implements SecretBytes {
     this.#bytes = Object.fromEntries(
       given.map(([purpose, bytes]) => [purpose, copyBytes(bytes)]),
     ) as unknown as SecretBytes;
+  }
+
+  /** @internal Returns secrets whose identity key is inside a token. The other four are copied. */
+  static withTokenKey(others: Omit<SecretBytes, 'identity'>, tokenKey: TokenKey): BankSecrets {
+    const secrets = new BankSecrets({ ...others, identity: new Uint8Array(32) });
+    secrets.#tokenKey = tokenKey;
+    return secrets;
+  }
+
+  /** @internal Whether the identity key is inside a token. */
+  get hasTokenKey(): boolean {
+    return this.#tokenKey !== null;
+  }
+
+  /**
+   * Returns the public identity key, wherever the secret one is.
+   * @throws `KEYS_ERASED`
+   * @internal
+   */
+  publicIdentity(): Uint8Array {
+    this.#expectSecrets();
+    return this.#tokenKey ? copyBytes(this.#tokenKey.publicKey) : this.use('identity', identity.publicKey);
+  }
+
+  /**
+   * Signs with the identity key, wherever it is. Code that a real bank runs must sign through this method.
+   * @param scheme the implementation for a key in memory
+   * @throws `KEYS_ERASED`, or the error of the token
+   * @internal
+   */
+  sign(message: Uint8Array, scheme: Pick<typeof identity, 'sign'> = identity): Uint8Array {
+    this.#expectSecrets();
+    if (this.#tokenKey) return this.#tokenKey.sign(message);
+    return this.use('identity', (key) => scheme.sign(key, message));
   }
 
   /**
@@ -136,6 +185,7 @@ export class BankSecrets implements SecretBytes {
       else other?.erase();
     }
     this.#dependents = [];
+    this.#tokenKey?.erase();
   }
 
   #track(other: Uint8Array | Erasable): void {
@@ -168,6 +218,11 @@ export class BankSecrets implements SecretBytes {
       throw new ConcordatError<KeysError>(
         { code: 'KEYS_PURPOSE_UNKNOWN' },
         `a bank has secrets for ${PURPOSES.join(', ')}`,
+      );
+    if (purpose === 'identity' && this.#tokenKey)
+      throw new ConcordatError<KeysError>(
+        { code: 'KEYS_IDENTITY_IN_TOKEN' },
+        'the identity key is inside a hardware token, and cannot be read',
       );
     return copyBytes(this.#bytes[purpose]);
   }
@@ -324,7 +379,7 @@ export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
 const derivePublicKeys = (bls: Bls, secrets: BankSecrets): BankPublicKeys => ({
   bls: secrets.use('bls', (key) => bls.publicKey(key)),
   possession: secrets.use('bls', (key) => bls.provePossession(key)),
-  identity: secrets.use('identity', (key) => identity.publicKey(key)),
+  identity: secrets.publicIdentity(),
   // RFC 9381 §5.5 expands and multiplies an edwards25519 secret key as RFC 8032 does.
   vrf: secrets.use('vrf', (key) => ed25519.getPublicKey(key)),
   x25519: secrets.use('x25519', (key) => x25519.getPublicKey(key)),

@@ -13,10 +13,12 @@ export interface BankConfig {
   manifest?: string;
   /** The location of the bank's secret keys. */
   keys: {
-    /** The file with the bank's encrypted keys. */
+    /** The file with the bank's encrypted keys, or the token keystore that `concordat token enrol` puts in its place. */
     keystore: string;
     /** The file with the keystore's password. The default is the environment variable `CONCORDAT_PASSWORD`. */
     passwordFile?: string;
+    /** The file with the PIN of the hardware token. The default is the environment variable `CONCORDAT_PIN`. */
+    pinFile?: string;
     /** The highest accepted cost of the keystore's key derivation, as the exponent n of 2^n steps. */
     maxKdfCost?: number;
   };

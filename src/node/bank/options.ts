@@ -28,6 +28,7 @@ const optionsSchema = strictSection({
   rules: v.optional(strictSection({ functions: v.optional(v.unknown()), decide: v.optional(v.unknown()) })),
   transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
   password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
+  pin: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
   logger: withMethods(
     ['debug', 'info', 'warn', 'error'],
     'must have the methods debug, info, warn and error',

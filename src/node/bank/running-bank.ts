@@ -113,10 +113,10 @@ export class RunningBank implements BankHandle {
    */
   static async start(options: OpenBankOptions, command: CommandOptions = {}): Promise<RunningBank> {
     expectOptions(options);
-    const { config, records, schema, rules, transport, password, writeAheadLog: log } = options;
+    const { config, records, schema, rules, transport, password, pin, writeAheadLog: log } = options;
     const { setup, problems } = await inspectNode(
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
-      { log, transport, password, records: records && { read: records, schema } },
+      { log, transport, password, pin, records: records && { read: records, schema } },
       command.terminal,
     );
     if (!setup) throw bankError({ code: 'CONFIG_INVALID', problems }, problems.map(formatProblem).join('; '));

@@ -70,6 +70,11 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   readonly transport?: TransportFactory | undefined;
   /** The keystore's password. The default is `keys.passwordFile`, or else the variable `CONCORDAT_PASSWORD`. */
   readonly password?: string | undefined;
+  /**
+   * The PIN, if the bank's keys are in a hardware token. The default is `keys.pinFile`, or else the variable
+   * `CONCORDAT_PIN`. If the token fails later, the bank fails with `TOKEN_FAILED`.
+   */
+  readonly pin?: string | undefined;
   /** Receives the bank's log, which never contains records or keys. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
   /**

@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/load.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
@@ -64,7 +64,7 @@ const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
 /**
  * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
  *
- * The node stops at the first failure of its store. It then sends nothing more, and pending calls reject with
+ * The node stops at the first failure of its store or its hardware token. It then sends nothing more, and pending calls reject with
  * that failure.
  */
 export class Node {
@@ -418,7 +418,7 @@ export class Node {
     try {
       return [this.core.step(input)];
     } catch (error) {
-      if (!onRefused) throw error;
+      if (!onRefused || error instanceof DeviceError) throw error;
       onRefused(error);
       return [];
     }
@@ -462,6 +462,7 @@ export class Node {
       this.#replace(() => true, call);
       return steps;
     } catch (error) {
+      if (error instanceof DeviceError) throw error;
       this.#cancel(call);
       call.reject(error);
       return [];

@@ -1,9 +1,13 @@
-import { randomBytes } from 'node:crypto';
+/**
+ * A session with a hardware token, through PKCS #11 3.0 and the optional package `pkcs11js`. The token signs with a
+ * bank's identity key, and decrypts its other keys. `token-keystore.ts` has the file that leads to them.
+ */
+
+import { createHash, randomBytes } from 'node:crypto';
 import { eraseBytes, joinBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 
 /** The errors of a {@link Token}. */
 export type TokenError =
@@ -13,7 +17,11 @@ export type TokenError =
   | { readonly code: 'TOKEN_LOOKUP'; readonly what: 'token' | 'key'; readonly found: number }
   /** A key in the token is extractable or not marked as sensitive. */
   | { readonly code: 'TOKEN_KEY_EXPOSED' }
-  /** The token refused an operation. `reason` is its own error, such as `CKR_PIN_INCORRECT`. */
+  /** The token refused the PIN, or has locked it. `reason` is its own error, such as `CKR_PIN_INCORRECT`. */
+  | { readonly code: 'TOKEN_PIN_REFUSED'; readonly reason: string }
+  /** The PIN was not tried, because the last one was wrong and further wrong ones would lock the token. */
+  | { readonly code: 'TOKEN_PIN_NOT_TRIED' }
+  /** The token refused an operation. `reason` is its own error, such as `CKR_DEVICE_REMOVED`. */
   | { readonly code: 'TOKEN_FAILED'; readonly operation: string; readonly reason: string };
 
 /** The options that select and unlock a token. */
@@ -22,8 +30,12 @@ export interface TokenOptions {
   readonly module: string;
   /** The token's label. */
   readonly label: string;
-  /** The user PIN. It is tried only once. */
+  /** The user PIN. */
   readonly pin: string;
+  /** Whether to try the PIN although the last one was wrong. Only a person may decide that. */
+  readonly force?: boolean | undefined;
+  /** Called once, before the error is thrown, when the token first fails to sign. */
+  readonly onFailure?: ((failure: unknown) => void) | undefined;
 }
 
 type Handle = Uint8Array;
@@ -34,11 +46,11 @@ type Finish = (session: Handle, input: Uint8Array, output: Uint8Array) => Uint8A
 /** The part of `pkcs11js` that this file uses. */
 interface Library {
   load(path: string): void;
-  C_Initialize(): void;
-  C_Finalize(): void;
+  C_Initialize(options: { flags: number }): void;
   C_GetSlotList(present: boolean): Handle[];
-  C_GetTokenInfo(slot: Handle): { label: string };
+  C_GetTokenInfo(slot: Handle): { label: string; flags: number };
   C_OpenSession(slot: Handle, flags: number): Handle;
+  C_CloseSession(session: Handle): void;
   C_Login(session: Handle, user: number, pin: string): void;
   C_CreateObject(session: Handle, template: Template): Handle;
   C_GenerateKey(session: Handle, mechanism: object, template: Template): Handle;
@@ -80,7 +92,7 @@ const CKO = { privateKey: 3, secretKey: 4 } as const;
 const CKM = { eddsa: 0x1057, aesKeyGen: 0x1080, aesGcm: 0x1087 } as const;
 const CKK_EC_EDWARDS = 0x40;
 const CKU_USER = 1;
-const SERIAL_READ_WRITE = 6;
+const CKF = { readWrite: 2, serial: 4, osLocking: 2, userPinCountLow: 0x1_0000 } as const;
 /** 1.3.101.112 in DER (RFC 8410). */
 const ED25519 = Buffer.from('06032b6570', 'hex');
 
@@ -99,15 +111,17 @@ const template = (
 const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 function fail(detail: TokenError, message: string, cause?: unknown): never {
-  throw new ConcordatError<TokenError>(detail, message, { cause });
+  throw new DeviceError<TokenError>(detail, message, { cause });
 }
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function tokenOperation<T>(operation: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
     if (isConcordatError(error)) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     return fail(
       { code: 'TOKEN_FAILED', operation, reason },
       `the token did not ${operation}: ${reason}`,
@@ -117,46 +131,101 @@ function tokenOperation<T>(operation: string, action: () => T): T {
 }
 
 /**
- * A session with a PKCS#11 token that supports `CKM_EDDSA` and `CKM_AES_GCM`. A process can have one session
- * for each library at a time. Every method throws {@link TokenError}.
+ * The initialised libraries by path. None is ever finalised, because that would end the sessions of other threads
+ * and of the embedding program.
+ */
+const libraries = new Map<string, Library>();
+
+function loadLibrary(module: string, create: () => Library): Library {
+  const known = libraries.get(module);
+  if (known) return known;
+  const library = create();
+  library.load(module);
+  try {
+    library.C_Initialize({ flags: CKF.osLocking });
+  } catch (error) {
+    if (reasonOf(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error;
+  }
+  libraries.set(module, library);
+  return library;
+}
+
+/** The digests of the logins that were refused in this thread, for tokens that do not report wrong PINs. */
+const refusedLogins = new Set<string>();
+
+/**
+ * Logs in, unless the last PIN was wrong. A few wrong PINs lock a token, and a supervisor that restarts a node would
+ * use them up in seconds. The token's own flag is the memory that all processes share. A correct PIN clears it.
+ */
+function logIn(library: Library, slot: Handle, session: Handle, options: TokenOptions): void {
+  const { module, label, pin, force } = options;
+  const login = createHash('sha256')
+    .update(JSON.stringify([module, label, pin]))
+    .digest('hex');
+  const wasWrong = (library.C_GetTokenInfo(slot).flags & CKF.userPinCountLow) !== 0;
+  if (!force && (wasWrong || refusedLogins.has(login)))
+    fail(
+      { code: 'TOKEN_PIN_NOT_TRIED' },
+      `the last PIN for the token "${label}" was wrong, so none is tried: correct it, and run \`concordat token login\``,
+    );
+  try {
+    library.C_Login(session, CKU_USER, pin);
+  } catch (error) {
+    const reason = reasonOf(error);
+    // All sessions of a process share one login.
+    if (reason === 'CKR_USER_ALREADY_LOGGED_IN') return;
+    if (!reason.startsWith('CKR_PIN_')) throw error;
+    refusedLogins.add(login);
+    fail({ code: 'TOKEN_PIN_REFUSED', reason }, `the token "${label}" refused the PIN (${reason})`, error);
+  }
+}
+
+/**
+ * A session with a PKCS#11 token that supports `CKM_EDDSA` and `CKM_AES_GCM`. Every method throws {@link TokenError}.
  *
  * The identity key signs inside the token. PKCS#11 supports neither BLS nor a VRF, so the other four keys are
  * only encrypted under a key in the token, and are in this process's memory while it runs. None of this
  * protects against someone who has the PIN and access to the token.
  */
 export class Token {
+  /** The first failure to sign. A session in an unknown state is not used again. */
+  #failure: unknown = null;
+  #isClosed = false;
+
   private constructor(
     private readonly library: Library,
     private readonly session: Handle,
     private readonly gcmType: number,
+    private readonly onFailure: TokenOptions['onFailure'],
   ) {}
 
   /** Loads the library and logs in. */
-  static async open({ module, label, pin }: TokenOptions): Promise<Token> {
+  static async open(options: TokenOptions): Promise<Token> {
+    const { module, label } = options;
     const { default: binding } = (await import(PACKAGE).catch((cause) =>
       fail({ code: 'TOKEN_PACKAGE_MISSING', install: INSTALL }, `a token needs a package: ${INSTALL}`, cause),
     )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
-    const library = new binding.PKCS11();
-    tokenOperation('load', () => {
-      library.load(module);
-      library.C_Initialize();
+    const library = tokenOperation('load its library', () => loadLibrary(module, () => new binding.PKCS11()));
+    return tokenOperation('log in', () => {
+      const slots = library
+        .C_GetSlotList(true)
+        .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
+      const found = slots.length;
+      if (found !== 1)
+        fail(
+          { code: 'TOKEN_LOOKUP', what: 'token', found },
+          `${module} has ${found} tokens called "${label}"`,
+        );
+      const session = library.C_OpenSession(slots[0]!, CKF.serial | CKF.readWrite);
+      const token = new Token(library, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);
+      try {
+        logIn(library, slots[0]!, session, options);
+      } catch (error) {
+        token.close();
+        throw error;
+      }
+      return token;
     });
-    try {
-      return tokenOperation('log in', () => {
-        const slots = library
-          .C_GetSlotList(true)
-          .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
-        const found = slots.length;
-        if (found !== 1)
-          fail({ code: 'TOKEN_LOOKUP', what: 'token', found }, `${found} tokens are called "${label}"`);
-        const session = library.C_OpenSession(slots[0]!, SERIAL_READ_WRITE);
-        library.C_Login(session, CKU_USER, pin);
-        return new Token(library, session, binding.CK_PARAMS_AES_GCM_v240);
-      });
-    } catch (error) {
-      library.C_Finalize();
-      throw error;
-    }
   }
 
   /**
@@ -167,7 +236,7 @@ export class Token {
    */
   enrol(secrets: BankSecrets): Uint8Array {
     const { library, session } = this;
-    const id = view(secrets.use('identity', identity.publicKey));
+    const id = view(secrets.publicIdentity());
     const kept = {
       id,
       label: 'concordat',
@@ -207,18 +276,9 @@ export class Token {
   }
 
   /**
-   * Decrypts the wrapped keys, and returns the secrets and the suite for a signer. The suite works until the
-   * token is closed.
+   * Decrypts the wrapped keys, and tests that the token signs as their bank. Erasing the secrets closes the session.
    */
-  unwrap(
-    wrapped: Uint8Array,
-    suite: Suite,
-  ): {
-    /** The four decrypted keys, with random bytes in place of the identity key. */
-    readonly secrets: BankSecrets;
-    /** The given suite, with identity signatures made by the token. Each is verified before use. */
-    readonly suite: Suite;
-  } {
+  unwrap(wrapped: Uint8Array): BankSecrets {
     const { library, session } = this;
     const plain = Buffer.alloc(WRAPPED_LENGTH);
     try {
@@ -233,26 +293,37 @@ export class Token {
         );
         library.C_Decrypt(session, view(wrapped.subarray(KEY + NONCE)), plain);
         const at = (i: number): Uint8Array => plain.subarray(i * KEY, (i + 1) * KEY);
-        const sign = (_: Uint8Array, message: Uint8Array): Uint8Array => this.#sign(key, id, message);
-        return {
-          secrets: new BankSecrets({
-            bls: at(0),
-            vrf: at(1),
-            x25519: at(2),
-            vault: at(3),
-            identity: randomBytes(KEY),
-          }),
-          suite: { ...suite, identity: { sign, verify: (...all) => suite.identity.verify(...all) } },
-        };
+        this.#sign(key, id, randomBytes(KEY));
+        return BankSecrets.withTokenKey(
+          { bls: at(0), vrf: at(1), x25519: at(2), vault: at(3) },
+          { publicKey: id, sign: (message) => this.#signOrStop(key, id, message), erase: () => this.close() },
+        );
       });
     } finally {
       eraseBytes(plain);
     }
   }
 
-  /** Ends the session. */
+  /** Ends the session. It can be called repeatedly, and never throws. */
   close(): void {
-    tokenOperation('close', () => this.library.C_Finalize());
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    try {
+      this.library.C_CloseSession(this.session);
+    } catch {
+      // The session has ended with the token's removal.
+    }
+  }
+
+  #signOrStop(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
+    if (this.#failure) throw this.#failure;
+    try {
+      return this.#sign(key, id, message);
+    } catch (error) {
+      this.#failure = error;
+      this.onFailure?.(error);
+      throw error;
+    }
   }
 
   #sign(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {

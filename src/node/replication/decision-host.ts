@@ -168,8 +168,7 @@ export class DecisionHost {
     records: readonly Uint8Array[],
   ) {
     const { manifest, index, secrets, suite, clock = nodeClock } = options;
-    const sign = (statement: Uint8Array) =>
-      secrets.use('identity', (key) => suite.identity.sign(key, hash('decision', statement)));
+    const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
     this.#voter = { ...committeeOf(manifest), bank: index, sign };
     this.#timers = new Timers(clock);
     const { decisions, isLost } = restore(this.#voter, records, options.timeoutMs);

@@ -92,6 +92,7 @@ export const configSchema = strictSection({
   keys: strictSection({
     keystore: text,
     passwordFile: v.optional(text),
+    pinFile: v.optional(text),
     maxKdfCost: v.optional(integerIn(1, 24)),
   }),
   directory: v.optional(text, 'state'),
@@ -260,7 +261,7 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
     }
   };
   anchor(valid, 'manifest', 'directory', 'results', 'ledger', 'successors', 'proofKeys');
-  anchor(valid.keys, 'keystore', 'passwordFile');
+  anchor(valid.keys, 'keystore', 'passwordFile', 'pinFile');
   // Rejects a database URL that contains a password before any message can show it.
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);
   anchor(valid.data, 'source');

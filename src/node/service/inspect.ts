@@ -65,6 +65,8 @@ export interface InspectOptions {
   readonly transport?: NodeSetup['transport'];
   /** The keystore's password, which takes the place of `keys.passwordFile`. */
   readonly password?: string | undefined;
+  /** The PIN of the hardware token, which takes the place of `keys.pinFile`. */
+  readonly pin?: string | undefined;
 }
 
 type CheckedConfig = ReturnType<typeof readConfig>;
@@ -99,7 +101,10 @@ export async function inspectNode(
   checkRecords(checked, consortium, options);
   const keyring =
     bank && keys && successors
-      ? new Keyring({ bank, keys, successors }, suite, terminal, options.password)
+      ? new Keyring({ bank, keys, successors }, suite, terminal, {
+          password: options.password,
+          pin: options.pin,
+        })
       : null;
   await checkKeys(checked, consortium, keyring, options);
   let proving: NodeSetup['proving'] = {};
@@ -304,20 +309,23 @@ async function checkKeys(
   const { keys, bank, successors } = checked.valid;
   if (!keys) return;
   const { keystore } = keys;
-  const passwordFile = options.password === undefined ? keys.passwordFile : undefined;
-  if (passwordFile) await checked.check('keys.passwordFile', () => expectPermissions(passwordFile, 'secret'));
-  if (passwordFile && !existsSync(passwordFile))
-    checked.report('keys.passwordFile', `${passwordFile} is not there`);
+  const secretFiles = {
+    'keys.passwordFile': options.password === undefined ? keys.passwordFile : undefined,
+    'keys.pinFile': options.pin === undefined ? keys.pinFile : undefined,
+  };
+  let areFilesThere = true;
+  for (const [member, file] of Object.entries(secretFiles)) {
+    if (!file) continue;
+    await checked.check(member, () => expectPermissions(file, 'secret'));
+    if (existsSync(file)) continue;
+    checked.report(member, `${file} is not there`);
+    areFilesThere = false;
+  }
   await checked.check('keys.keystore', async () => {
     const file = consortium && successors ? keystoreFile({ keys, successors }, consortium) : keystore;
     expectKeystore(file);
     expectPermissions(file, 'secret');
-    if (
-      consortium &&
-      bank &&
-      consortium.manifest.indexOf(bank) >= 0 &&
-      (!passwordFile || existsSync(passwordFile))
-    )
+    if (consortium && bank && consortium.manifest.indexOf(bank) >= 0 && areFilesThere)
       (await keyring?.shareOf(consortium, options.thorough ? undefined : () => {}))?.fill(0);
   });
 }
@@ -394,7 +402,7 @@ async function checkRuntimeInputs(
       for (const { id } of manifest.banks)
         if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
           checked.report(`peers.${id}`, `is missing, and needed from epoch ${from}`);
-      if (keys && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
+      if (keys && ['keys', 'keys.keystore', 'keys.passwordFile', 'keys.pinFile'].every(isUsable))
         (await keyring?.shareOf(upcoming))?.fill(0);
     });
   }

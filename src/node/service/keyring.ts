@@ -2,38 +2,42 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { expectPermissions } from '../../system/input.js';
 import { ownIndex } from '../host/own-keys.js';
-import { findPassword, type KeystoreTerminal, unlockKeystore } from '../keys/keystore.js';
+import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../keys/keystore.js';
 import { eraseShare, readShare, readShareIfPresent, sharesBeside } from '../oprf/share-file.js';
 import type { NodeConfig } from './config.js';
 import { keystoreFile } from './config.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 
 /**
- * Opens each keystore of a node once, and caches its secrets. A password that did not come from a file stays
+ * Opens each keystore of a node once, and caches its secrets. A password or PIN that did not come from a file stays
  * in memory, because nobody is there to type it when a reconfiguration brings a new keystore.
  */
 export class Keyring {
+  /** Called when a hardware token first fails to sign. */
+  onTokenFailure: (failure: unknown) => void = () => {};
   readonly #open = new Map<string, BankSecrets>();
-  #password: string | undefined;
+  readonly #unlock: (file: string) => Promise<BankSecrets>;
 
+  /** @param given the password or PIN that a program gave, which takes the place of its file and the environment */
   constructor(
     private readonly config: Pick<NodeConfig, 'bank' | 'keys' | 'successors'>,
     private readonly suite: Suite,
-    private readonly terminal?: KeystoreTerminal,
-    /** The password that a program gave. It takes the place of the password file and the environment. */
-    password?: string,
+    terminal?: KeystoreTerminal,
+    given: Pick<UnlockOptions, 'password' | 'pin'> = {},
   ) {
-    this.#password = password;
+    const onTokenFailure = (failure: unknown): void => this.onTokenFailure(failure);
+    this.#unlock = keystoreOpener({ ...config.keys, ...given, onTokenFailure }, suite.bls, terminal);
   }
 
   /**
    * Returns the bank's secrets under a configuration.
-   * @throws `INPUT_UNREADABLE`, `NODE_KEYS_MISMATCH`; `USAGE_INVALID` if there is no password
+   * @throws `INPUT_UNREADABLE`, `NODE_KEYS_MISMATCH`; `USAGE_INVALID` if there is no password or PIN; `TokenError`
    */
   async secretsOf(consortium: ConsortiumConfiguration): Promise<BankSecrets> {
-    const { bank, keys } = this.config;
+    const { bank } = this.config;
     const file = keystoreFile(this.config, consortium);
-    const secrets = this.#open.get(file) ?? (await this.#unlock(file, keys));
+    if (!this.#open.has(file)) expectPermissions(file, 'secret');
+    const secrets = this.#open.get(file) ?? (await this.#unlock(file));
     try {
       ownIndex(consortium.manifest, bank, secrets, this.suite);
     } catch (error) {
@@ -81,12 +85,5 @@ export class Keyring {
       secrets.erase();
       this.#open.delete(file);
     }
-  }
-
-  async #unlock(file: string, { passwordFile, maxKdfCost }: NodeConfig['keys']): Promise<BankSecrets> {
-    expectPermissions(file, 'secret');
-    const password = this.#password ?? (await findPassword(passwordFile, this.terminal));
-    if (!passwordFile) this.#password = password;
-    return unlockKeystore(file, { password, maxKdfCost }, this.suite.bls, this.terminal);
   }
 }

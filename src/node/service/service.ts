@@ -244,6 +244,8 @@ export class NodeService {
         this.#wake();
       },
     };
+    // Some signatures are retried if they fail, so their callers would not stop the node.
+    this.setup.keyring.onTokenFailure = dependencies.fail;
     const session = new Session(consortium, dependencies, this.setup.suite);
     // The last session is still open if its bank failed to connect.
     if (this.#session) await this.#session.reader.close();

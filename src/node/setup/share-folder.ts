@@ -53,7 +53,7 @@ export class ShareFolder {
    */
   offer(predecessor: DkgPredecessor | null, withoutShare = false): Uint8Array {
     const { folder, bank: id, secrets } = this;
-    const own = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
+    const own = { id, identity: secrets.publicIdentity() };
     const holds = predecessor && !withoutShare && formerIndex(predecessor, own) >= 0;
     if (holds && !existsSync(shareFile(folder, predecessor.oprf, id)))
       inputError(

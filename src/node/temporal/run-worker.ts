@@ -1,8 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { WorkflowBundle } from '@temporalio/worker';
 import { builtProgram } from '../../system/thread.js';
+import { findPin } from '../keys/keystore.js';
+import { openTokenKeystore, readTokenKeystore } from '../pkcs11/token-keystore.js';
+import { readConfig } from '../service/config.js';
 import { type Logger, NodeLog } from '../service/logger.js';
-import { readPartitionedBank } from '../setup/partitions.js';
+import { type PartitionedBank, partitionConfig, readPartitionedBank } from '../setup/partitions.js';
 import {
   connectionOptions,
   type TemporalOptions,
@@ -30,7 +33,7 @@ let bundle: Promise<WorkflowBundle> | undefined;
 /**
  * Runs one of a bank's Temporal workers, until `signal` aborts or the process receives a stop signal. The worker
  * runs each partition that it is given as a node in a child process, which takes the keystore's password from
- * `keys.passwordFile` or `CONCORDAT_PASSWORD`.
+ * `keys.passwordFile` or `CONCORDAT_PASSWORD`, and a hardware token's PIN from `keys.pinFile` or `CONCORDAT_PIN`.
  *
  * A worker may be killed at any time. Another one resumes its partitions from their write-ahead logs, but never
  * while the old node may still run: a lock that a node left on another machine stays until a worker on that machine,
@@ -43,6 +46,7 @@ let bundle: Promise<WorkflowBundle> | undefined;
 export async function runWorker(options: RunWorkerOptions): Promise<void> {
   const { folder, namespace = 'default', logger, signal } = options;
   const bank = readPartitionedBank(folder);
+  await expectTokenOpens(bank);
   const log = new NodeLog(logger);
   const { bundleWorkflowCode, DefaultLogger, NativeConnection, Worker } = await withPackages(
     import('@temporalio/worker'),
@@ -80,4 +84,11 @@ export async function runWorker(options: RunWorkerOptions): Promise<void> {
   } finally {
     await connection.close();
   }
+}
+
+/** Tries the PIN of a bank's hardware token once. Partitions that start together would each try a wrong one. */
+async function expectTokenOpens({ folder }: PartitionedBank): Promise<void> {
+  const { keys } = readConfig(partitionConfig(folder, 0)).orThrow();
+  const keystore = readTokenKeystore(keys.keystore);
+  if (keystore) (await openTokenKeystore(keystore, { pin: await findPin(keys.pinFile) })).erase();
 }

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { identity } from '../../crypto/keys/identity.js';
 import { type Hello, helloFrame } from './link.js';
 import { endorseLink, verifyLinkEndorsement } from './link-endorsement.js';
 import { badOption, linkError } from './link-error.js';
@@ -17,11 +16,12 @@ export class Credentials {
   hello: Uint8Array | null = null;
   readonly #incarnation = new Uint8Array(randomBytes(16));
   #renewAt = Number.POSITIVE_INFINITY;
-  #renewing = false;
 
   constructor(
     private readonly membership: Membership,
     private readonly transport: string,
+    /** The lifetime of an endorsement by a token, in milliseconds. */
+    private readonly endorsementMs: number,
   ) {
     this.self = membership.manifest.indexOf(membership.bank);
     if (this.self < 0) throw badOption('bank', 'is not a bank of the manifest');
@@ -29,34 +29,29 @@ export class Credentials {
 
   /** Whether half of the endorsement's lifetime has passed. */
   get isRenewalDue(): boolean {
-    return !this.#renewing && Date.now() >= this.#renewAt;
+    return Date.now() >= this.#renewAt;
   }
 
   /**
    * Obtains a new endorsement of the link key, and returns the new hello frame.
-   * @throws `LINK_IDENTITY`, or whatever the signer throws
+   * @throws `LINK_IDENTITY`, or the error of the token
    */
-  async renew(key: Uint8Array): Promise<Uint8Array> {
+  renew(key: Uint8Array): Uint8Array {
     const { manifest, bank } = this.membership;
-    this.#renewing = true;
-    try {
-      const hello = {
-        consortium: manifest.consortiumId,
-        incarnation: this.#incarnation,
-        endorsement: await this.#endorse(key),
-      };
-      const peer = this.verify(hello, key, this.self);
-      if (typeof peer === 'string')
-        throw linkError(
-          { code: 'LINK_IDENTITY', bank },
-          `these keys do not belong to ${bank} under this manifest (${peer})`,
-        );
-      this.#renewAt = (Date.now() + peer.expires) / 2;
-      this.hello = helloFrame(hello);
-      return this.hello;
-    } finally {
-      this.#renewing = false;
-    }
+    const hello = {
+      consortium: manifest.consortiumId,
+      incarnation: this.#incarnation,
+      endorsement: this.#endorse(key),
+    };
+    const peer = this.verify(hello, key, this.self);
+    if (typeof peer === 'string')
+      throw linkError(
+        { code: 'LINK_IDENTITY', bank },
+        `these keys do not belong to ${bank} under this manifest (${peer})`,
+      );
+    this.#renewAt = (Date.now() + peer.expires) / 2;
+    this.hello = helloFrame(hello);
+    return this.hello;
   }
 
   /**
@@ -69,7 +64,7 @@ export class Credentials {
     key: Uint8Array,
     expected?: number,
   ): VerifiedPeer | LinkRefusal {
-    const endorsed = verifyLinkEndorsement(this.membership.manifest, this.transport, endorsement, 0);
+    const endorsed = verifyLinkEndorsement(this.membership.manifest, this.transport, endorsement);
     if (!endorsed || Buffer.compare(endorsed.key, key) !== 0) return 'stranger';
     if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected)
       return 'wrong-bank';
@@ -81,14 +76,12 @@ export class Credentials {
     };
   }
 
-  async #endorse(key: Uint8Array): Promise<Uint8Array> {
-    const { manifest, identity: own } = this.membership;
-    if ('endorse' in own) return own.endorse(this.transport, key);
-    // Anyone who can read the link key from this process can also read the identity key, so an expiry would
-    // only add a dependence on clocks.
-    const body = { bank: this.self, transport: this.transport, key, expires: Number.MAX_SAFE_INTEGER };
-    return endorseLink(manifest, body, (digest) =>
-      own.use('identity', (secret) => identity.sign(secret, digest)),
-    );
+  #endorse(key: Uint8Array): Uint8Array {
+    const { manifest, identity: secrets } = this.membership;
+    // A link key that is read from this process must not outlast the thief's access to the token. Without a token the
+    // thief has the identity key too, so an expiry would only add a dependence on clocks.
+    const expires = secrets.hasTokenKey ? Date.now() + this.endorsementMs : Number.MAX_SAFE_INTEGER;
+    const body = { bank: this.self, transport: this.transport, key, expires };
+    return endorseLink(manifest, body, (digest) => secrets.sign(digest));
   }
 }

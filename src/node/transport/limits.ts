@@ -38,6 +38,8 @@ export interface LinkLimits {
   readonly maxBackoffMs: number;
   /** The time for which `stop` waits for acknowledgements; 2 s by default. */
   readonly lingerMs: number;
+  /** The time for which a hardware token endorses the key of the links; a day by default. It is renewed halfway. */
+  readonly endorsementMs: number;
 }
 
 const DEFAULTS: LinkLimits = {
@@ -52,6 +54,7 @@ const DEFAULTS: LinkLimits = {
   minBackoffMs: 100,
   maxBackoffMs: 5000,
   lingerMs: 2000,
+  endorsementMs: 86_400_000,
 };
 
 /**

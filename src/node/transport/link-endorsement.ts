@@ -12,13 +12,16 @@ export interface LinkEndorsement {
   readonly transport: string;
   /** The public key, in the encoding of that kind of link. */
   readonly key: Uint8Array;
-  /** The expiry time by the signer's clock, in Unix milliseconds. */
+  /** The expiry time by that bank's clock, in Unix milliseconds. */
   readonly expires: number;
 }
 
-/** The codecs of the fields of an endorsement that the host supplies. */
-export const LINK_KEY_FIELDS = { transport: text(64, 'transport'), key: bytes(1024, 'link key') };
-const bodyCodec = struct<LinkEndorsement>({ bank: u16, ...LINK_KEY_FIELDS, expires: u53 });
+const bodyCodec = struct<LinkEndorsement>({
+  bank: u16,
+  transport: text(64, 'transport'),
+  key: bytes(1024, 'link key'),
+  expires: u53,
+});
 const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
 
 const digestOf = (manifest: Manifest, body: LinkEndorsement): Uint8Array =>
@@ -37,23 +40,21 @@ export function endorseLink(
 }
 
 /**
- * Returns an endorsement's content if a bank of this manifest signed it for this kind of link and it has not
- * expired, and otherwise null. Never throws.
+ * Returns an endorsement's content if a bank of this manifest signed it for this kind of link, and otherwise null.
+ * Never throws. The caller checks the expiry.
  *
  * This does not show that the presenter holds the secret of `key`: compare `key` with the key that the
  * handshake proved. Endorsements cannot be revoked.
- * @param now the current time in Unix milliseconds
  */
 export function verifyLinkEndorsement(
   manifest: Manifest,
   transport: string,
   endorsement: Uint8Array,
-  now: number = Date.now(),
 ): LinkEndorsement | null {
   const signed = unlessRefused(() => decode(signedCodec, endorsement));
   if (!signed) return null;
   const { body, signature } = signed;
   const bank = manifest.banks[body.bank];
-  if (!bank || body.transport !== transport || !(now < body.expires)) return null;
+  if (!bank || body.transport !== transport) return null;
   return identity.verify(bank.identity, digestOf(manifest, body), signature) ? body : null;
 }

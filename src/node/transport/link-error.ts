@@ -10,7 +10,7 @@ export type LinkError =
   | { readonly code: 'LINK_OPTION'; readonly option: string }
   /** The port cannot be opened, or the pipe's `onMessage` failed. */
   | { readonly code: 'LINK_LISTEN'; readonly address: string }
-  /** The secrets or the signer do not belong to this bank under this manifest. */
+  /** The secrets do not belong to this bank under this manifest. */
   | { readonly code: 'LINK_IDENTITY'; readonly bank: string }
   /** The transport was already started or stopped, or its manifest already runs on this port. */
   | { readonly code: 'LINK_STARTED' };

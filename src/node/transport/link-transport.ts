@@ -31,7 +31,7 @@ export class LinkTransport implements PeerTransport, PortUser {
   #stopping: Promise<void> | null = null;
 
   constructor(port: SharedPort, membership: Membership) {
-    const credentials = new Credentials(membership, port.network.kind);
+    const credentials = new Credentials(membership, port.network.kind, port.limits.endorsementMs);
     this.#port = port;
     this.#dials = membership.dial ?? true;
     this.reporter = new LinkReporter(membership.onEvent);
@@ -57,7 +57,7 @@ export class LinkTransport implements PeerTransport, PortUser {
     this.#started = true;
     try {
       await this.#port.join(this);
-      if (!this.#stopping) await this.#credentials.renew(this.#port.provider!.key);
+      if (!this.#stopping) this.#credentials.renew(this.#port.provider!.key);
     } catch (error) {
       await this.stop();
       throw error;
@@ -114,12 +114,12 @@ export class LinkTransport implements PeerTransport, PortUser {
     for (const peer of this.#peers) peer.heartbeat();
     this.reporter.flush();
     if (!this.#receive || !this.#credentials.isRenewalDue) return;
-    this.#credentials.renew(this.#port.provider!.key).then(
-      (hello) => {
-        for (const peer of this.#peers) peer.renew(hello);
-      },
-      () => this.reporter.refuse('not-renewed', null, null),
-    );
+    try {
+      const hello = this.#credentials.renew(this.#port.provider!.key);
+      for (const peer of this.#peers) peer.renew(hello);
+    } catch {
+      this.reporter.refuse('not-renewed', null, null);
+    }
   }
 
   get #peers(): Peer[] {

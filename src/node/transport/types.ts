@@ -33,7 +33,7 @@ export interface TransportFactory {
 export interface PeerTransport extends Transport {
   /**
    * Starts listening and dialing, without waiting for any peer.
-   * @throws `LinkError`, or whatever the signer throws
+   * @throws `LinkError`, or the error of the bank's hardware token
    */
   start(receive: (from: number, bytes: Uint8Array) => void): Promise<void>;
   /**
@@ -61,11 +61,8 @@ export interface Membership {
   readonly manifest: Manifest;
   /** This bank's name in the manifest. */
   readonly bank: string;
-  /**
-   * The bank's own secrets, or its signer: whichever signs (endorses) the ephemeral key of its connections.
-   * Banks need not all make the same choice.
-   */
-  readonly identity: BankSecrets | { endorse(transport: string, key: Uint8Array): Promise<Uint8Array> };
+  /** The bank's secrets. Its identity key signs (endorses) the ephemeral key of its connections. */
+  readonly identity: BankSecrets;
   /** Whether to dial the other banks; true by default. Links that do not dial still accept connections. */
   readonly dial?: boolean | undefined;
   /**
@@ -125,7 +122,7 @@ export const LINK_REFUSALS = {
   'other-manifest': 'it named a manifest that does not run here',
   /** Usually caused by mixed-up addresses. */
   'wrong-bank': 'it is not the bank that was dialed, or it is this bank itself',
-  /** Occurs only with a signer, because other endorsements never expire. */
+  /** Occurs only for a bank with a hardware token, because other endorsements never expire. */
   expired: 'the endorsement of its key has expired, or a clock is wrong',
   /** Reported only for outgoing connections. */
   unreachable: 'it is down, cannot be reached, or does not speak this transport',
@@ -151,7 +148,7 @@ export const LINK_REFUSALS = {
   /** Occurs only with `secureTransport`. Usually the pipe converts bytes to text, or mixes up the banks. */
   stray: 'the message pipe delivered something that is not from a known bank for this bank',
   /** The renewal is retried at every heartbeat. */
-  'not-renewed': 'the signer did not renew the endorsement of our key',
+  'not-renewed': 'the hardware token did not renew the endorsement of our key',
 } as const;
 
 /**

@@ -352,7 +352,7 @@ export function signManifest(
   if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
     dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this OPRF key`);
   const consortiumId = manifestDigest(body);
-  const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
+  const signature = secrets.sign(consortiumId, suite.identity);
   if (!suite.identity.verify(entry.identity, consortiumId, signature))
     setupError({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
   return { id: own.id, consortiumId, signature };

@@ -132,7 +132,7 @@ export function signOprfMessage(
   { manifest, secrets, identity }: Pick<OprfParty, 'manifest' | 'secrets' | 'identity'>,
   body: OprfMessageBody,
 ): Uint8Array {
-  const signature = secrets.use('identity', (key) => identity.sign(key, digestOf(manifest, body)));
+  const signature = secrets.sign(digestOf(manifest, body), identity);
   return encode(oprfMessageCodec, { body, signature });
 }
 

@@ -127,7 +127,7 @@ export function rotationRequest(
   };
   return {
     ...request,
-    endorsement: old?.use('identity', (key) => suite.identity.sign(key, fingerprintOf(request))) ?? null,
+    endorsement: old?.sign(fingerprintOf(request), suite.identity) ?? null,
   };
 }
 

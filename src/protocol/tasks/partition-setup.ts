@@ -1,5 +1,4 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type Manifest, manifestDigest } from '../config/manifest.js';
 import { assembleManifest, setupError } from '../config/setup.js';
@@ -19,13 +18,13 @@ import { loadSuite } from '../signing/load-suite.js';
  * @experimental
  */
 export function signPartitions(manifest: Manifest, secrets: BankSecrets): object[] {
-  const publicKey = secrets.use('identity', (key) => identity.publicKey(key));
+  const publicKey = secrets.publicIdentity();
   const { id } =
     manifest.banks.find((bank) => equalBytes(bank.identity, publicKey)) ??
     setupError({ code: 'SETUP_SIGNER_UNKNOWN' }, 'no bank of the manifest has these keys');
   return partitionBodies(manifest).map((body) => {
     const consortiumId = manifestDigest(body);
-    const signature = secrets.use('identity', (key) => identity.sign(key, consortiumId));
+    const signature = secrets.sign(consortiumId);
     return signatureDocument({ id, consortiumId, signature });
   });
 }

@@ -327,7 +327,7 @@ export class WriteAheadLog {
   sign(statement: Statement): Uint8Array {
     const { suite, secrets } = this.options;
     const digest = this.#record(statement);
-    return secrets.use('identity', (key) => suite.identity.sign(key, digest));
+    return secrets.sign(digest, suite.identity);
   }
 
   /** Appends an entry other than a signed statement. */

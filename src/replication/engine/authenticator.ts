@@ -1,5 +1,6 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { IdentityScheme } from '../../protocol/signing/suite.js';
 
@@ -28,15 +29,18 @@ export interface Authenticator {
 export function identityAuthenticator(options: {
   readonly manifest: Manifest;
   readonly identity: IdentityScheme;
-  /** The 32-byte secret identity key of this replica. */
-  readonly secretKey: Uint8Array;
+  /** The secrets of this replica's bank, or null for an authenticator that only verifies. */
+  readonly secrets: BankSecrets | null;
   readonly purpose: string;
 }): Authenticator {
-  const { manifest, identity, secretKey, purpose } = options;
+  const { manifest, identity, secrets, purpose } = options;
   const digest = (statement: Uint8Array): Uint8Array =>
     hash('replication', manifest.consortiumId, utf8(purpose), statement);
   return {
-    sign: (statement) => identity.sign(secretKey, digest(statement)),
+    sign: (statement) => {
+      if (!secrets) throw new Error('this authenticator has no key');
+      return secrets.sign(digest(statement), identity);
+    },
     verify: (replica, statement, signature) => {
       const bank = manifest.banks[replica];
       return bank !== undefined && identity.verify(bank.identity, digest(statement), signature);

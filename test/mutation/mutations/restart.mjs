@@ -30,4 +30,13 @@ export const restart = [
     attack: 'another value in a later view',
     alarm: /^lock:/,
   },
+  {
+    name: 'node-survives-token',
+    fault: 'takes the failure of its token for a bad message',
+    guarantee: 'the state machine continues from a half-completed step',
+    edits: [{ file: 'crypto/encoding/error.ts', find: '&& !(error instanceof DeviceError)', replace: '' }],
+    campaign: 'restart',
+    attack: 'a token that fails',
+    alarm: /^token:/,
+  },
 ];

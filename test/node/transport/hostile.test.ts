@@ -16,7 +16,7 @@ describe('after a true handshake', () => {
     const provider = await openTls({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
     harness.cleanups.push(() => provider.close());
     const greet = async ({
-      signer = harness.signer('a', 0),
+      endorser = harness.endorser('a', 0),
       transport = 'tls',
       key = provider.key,
       run = 0,
@@ -24,7 +24,7 @@ describe('after a true handshake', () => {
       helloFrame({
         consortium: harness.banks.manifest.consortiumId,
         incarnation: new Uint8Array(16).fill(run),
-        endorsement: await signer.endorse(transport, key),
+        endorsement: await endorser.endorse(transport, key),
       });
     const call = async (...frames: Uint8Array[]) => {
       const pipe = await provider.dial(to.address, new AbortController().signal);
@@ -58,9 +58,9 @@ describe('after a true handshake', () => {
       const { greet, call, refused } = await rogue(harness, b);
       expect(await refused('stranger', await greet({ key: generateCertificate().publicKey }))).toBe(0);
       expect(await refused('stranger', await greet({ transport: 'another' }))).toBe(0);
-      expect(await refused('stranger', await greet({ signer: harness.signer('c', 0) }))).toBe(0);
-      expect(await refused('wrong-bank', await greet({ signer: harness.signer('b', 1) }))).toBe(0);
-      expect(await refused('expired', await greet({ signer: harness.signer('a', 0, -1) }))).toBe(0);
+      expect(await refused('stranger', await greet({ endorser: harness.endorser('c', 0) }))).toBe(0);
+      expect(await refused('wrong-bank', await greet({ endorser: harness.endorser('b', 1) }))).toBe(0);
+      expect(await refused('expired', await greet({ endorser: harness.endorser('a', 0, -1) }))).toBe(0);
       expect(await refused('handshake', message('early'), await greet())).toBe(0);
       expect(await refused('handshake', frameHeader('hello', 257))).toBe(0);
       expect(await refused('handshake', frameHeader('hello', 0))).toBe(0);
@@ -117,7 +117,7 @@ describe('after a true handshake', () => {
       await refused('malformed', hello, frameHeader('next', 5), frameHeader('next', 4));
       await refused('malformed', hello, Buffer.alloc(7, 255));
       await refused('malformed', hello, Uint8Array.of(128, 0));
-      await refused('wrong-bank', hello, await greet({ signer: harness.signer('c', 2) }));
+      await refused('wrong-bank', hello, await greet({ endorser: harness.endorser('c', 2) }));
       const line = await call(hello);
       await harness.until('it is let in', () => line.heard > 0);
       line.pipe.write(Buffer.concat(upTo(40).map(() => hello)));
@@ -206,7 +206,7 @@ it('frames are the same wherever the stream is cut, and no length is allocated o
 
 it('a renewal carries a link past the first expiry, and banks with their own keys need no clock', () =>
   Harness.run({ tcp: tlsTransport }, async (harness) => {
-    const { a, b } = await harness.pair({}, { identity: harness.signer('a', 0) });
+    const { a, b } = await harness.pair({}, { identity: harness.tokenSecrets('a') });
     const began = Date.now();
     const now = vi.spyOn(Date, 'now');
     harness.cleanups.push(() => now.mockRestore());

@@ -172,10 +172,7 @@ export class Dkg {
         return encodeScalar(Scalars.add(value, this.#pad(dealer, bank, group.multiply(r, receiver))));
       }),
     });
-    return joinBytes([
-      body,
-      secrets.use('identity', (key) => this.identity.sign(key, this.dealingDigest(dealer, body))),
-    ]);
+    return joinBytes([body, secrets.sign(this.dealingDigest(dealer, body), this.identity)]);
   }
 
   /** Returns the 32-byte digest that a dealer signs for the body of its dealing. */

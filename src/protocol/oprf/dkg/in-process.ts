@@ -1,6 +1,5 @@
 import { utf8 } from '../../../crypto/encoding/bytes.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
-import { identity } from '../../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
 import type { Suite } from '../../signing/suite.js';
 import { DEFAULT_BUDGET_PERIOD, type OprfLimits, type OprfTerms } from '../terms.js';
@@ -54,7 +53,7 @@ export function generateOprfKey(options: OprfKeyOptions, suite: Suite): Generate
   // The label is hashed into the key, so it is part of the format.
   const context = dkgHash('dry-run', encode(predecessorCodec, predecessor));
   const banks = options.banks.map(({ id, secrets }) => {
-    const bank = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
+    const bank = { id, identity: secrets.publicIdentity() };
     const share = before?.shares[formerIndex(before.manifest, bank)] ?? null;
     return { ...bank, secrets, share, oneTime: dkgHash('one-time', entropy, context, utf8(id)) };
   });

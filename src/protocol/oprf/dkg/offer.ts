@@ -128,10 +128,7 @@ export function createDkgOffer(
     partCommitment: commitToPart(id, group.multiplyBase(keyPart(oneTime))),
     hasShare: share !== null,
   });
-  return joinBytes([
-    body,
-    secrets.use('identity', (key) => identity.sign(key, offerDigest(id, predecessor, body))),
-  ]);
+  return joinBytes([body, secrets.sign(offerDigest(id, predecessor, body), identity)]);
 }
 
 /** Decodes an offer. Returns null unless it is well formed and signed by this bank for this predecessor. */

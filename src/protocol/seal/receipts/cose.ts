@@ -89,7 +89,7 @@ export function signRoot(
   suite: Suite,
 ): RootSignature {
   const message = toBeSigned({ manifest, epoch: seal.header.epoch, root: seal.root }, bank);
-  return { bank, signature: secrets.use('identity', (key) => suite.identity.sign(key, message)) };
+  return { bank, signature: secrets.sign(message, suite.identity) };
 }
 
 /** Returns whether a bank of the manifest signed this root for this epoch. */

@@ -35,14 +35,13 @@ export const ADMISSION: ConformanceCases = {
   },
 
   async 'an endorsed key holds while it is renewed, and no longer'(harness) {
-    const signer = harness.signer('a', 0, 1000);
     let asked = 0;
     let willing = true;
-    const endorse = (transport: string, key: Uint8Array) => {
+    const identity = harness.tokenSecrets('a', () => {
       asked++;
-      return willing ? signer.endorse(transport, key) : Promise.reject(new Error('the signer is away'));
-    };
-    const { a, b } = await harness.pair({}, { identity: { endorse } });
+      if (!willing) throw new Error('the token is away');
+    });
+    const { a, b } = await harness.pair({ endorsementMs: 1000 }, { identity });
     await harness.until('it was renewed twice', () => asked > 2);
     a.send(1, 'renewed');
     await harness.expectTexts(b, ['0:renewed']);

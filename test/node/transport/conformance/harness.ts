@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { identity } from '../../../../src/crypto/keys/identity.js';
+import { BankSecrets } from '../../../../src/crypto/keys/keys.js';
 import type { LinkLimits } from '../../../../src/node/transport/limits.js';
 import { endorseLink } from '../../../../src/node/transport/link-endorsement.js';
 import type {
@@ -141,15 +141,28 @@ export class Harness {
   }
 
   /**
-   * Returns a fake signer that endorses keys for the bank with this index, using the identity key of `by`.
+   * Returns a forger that endorses keys for the bank with this index, using the identity key of `by`.
    */
-  signer(by: TestBankName, bank: number, lifeMs = 86_400_000) {
-    const sign = (digest: Uint8Array) =>
-      this.banks.secrets(by).use('identity', (key) => identity.sign(key, digest));
+  endorser(by: TestBankName, bank: number, lifeMs = 86_400_000) {
+    const sign = (digest: Uint8Array) => this.banks.secrets(by).sign(digest);
     return {
       endorse: async (transport: string, key: Uint8Array) =>
         endorseLink(this.banks.manifest, { bank, transport, key, expires: Date.now() + lifeMs }, sign),
     };
+  }
+
+  /** Returns a bank's secrets as if its identity key were in a token, which calls `onSign` before it signs. */
+  tokenSecrets(name: TestBankName, onSign = (): void => {}): BankSecrets {
+    const secrets = this.banks.secrets(name);
+    const { bls, vrf, x25519, vault } = secrets;
+    const sign = (message: Uint8Array): Uint8Array => {
+      onSign();
+      return secrets.sign(message);
+    };
+    return BankSecrets.withTokenKey(
+      { bls, vrf, x25519, vault },
+      { publicKey: secrets.publicIdentity(), sign, erase() {} },
+    );
   }
 
   /** Opens a plain connection to a bank. */

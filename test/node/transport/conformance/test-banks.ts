@@ -58,9 +58,7 @@ async function createTestBanks(): Promise<TestBanks> {
   const manifestOf = (name: string): Manifest => {
     const banks = [...name].map((id) => all.get(id)!.entry);
     const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, dryRun: true, banks };
-    const signatures = banks.map(({ id }) =>
-      secrets(id).use('identity', (key) => suite.identity.sign(key, manifestDigest(body))),
-    );
+    const signatures = banks.map(({ id }) => secrets(id).sign(manifestDigest(body), suite.identity));
     return Manifest.assemble(body, signatures, suite);
   };
   return { manifest: manifestOf('abcd'), successor: manifestOf('ecba'), secrets };

@@ -1,0 +1,108 @@
+import { mkdirSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { loadBls } from '../../crypto/bls/load.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { expectKeystore, findPin, type UnlockOptions } from '../../node/keys/keystore.js';
+import { enrolInToken, openTokenKeystore, readTokenKeystore } from '../../node/pkcs11/token-keystore.js';
+import { jsonText } from '../../report/files/formats.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
+import { asOutput, inputError, usageError } from '../../system/errors.js';
+import { expectPermissions, readJson } from '../../system/input.js';
+import { expectNew, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { addUnlockOptions, newKeystore, openKeystore, pinFileOption, showMnemonic } from '../keystore.js';
+import { wholeNumber } from '../options.js';
+import { type JsonFlag, printLines, printPage } from '../output.js';
+import { keystoreTerminal } from '../secret-input.js';
+
+interface EnrolFlags extends JsonFlag, UnlockOptions {
+  readonly module: string;
+  readonly label: string;
+  readonly backup: string;
+  readonly new?: boolean;
+  readonly kdfCost?: number;
+}
+
+const HELP = `
+A token keystore takes the place of the encrypted keystore. The node and every
+command open it with the token's PIN. docs/guides/hardware-token.md has the
+steps, and says what a token does not protect.`;
+
+/** `concordat token`: moves a bank's keys into a PKCS#11 token, and tests the token. */
+export function define(command: Command): void {
+  command.addHelpText('after', HELP);
+  addUnlockOptions(
+    command
+      .command('enrol')
+      .description('Put the keys into a token, and replace their keystore by a token keystore.')
+      .argument('<keystore>', 'the bank’s keystore')
+      .requiredOption('--module <library>', 'the vendor’s PKCS#11 library')
+      .requiredOption('--label <label>', 'the token’s label')
+      .requiredOption('--backup <file>', 'where to write the encrypted keystore, to be kept off this machine')
+      .option('--new', 'generate new keys, for a keystore that does not exist yet')
+      .option(
+        '--kdf-cost <n>',
+        'with --new: scrypt takes 2^n steps for the backup',
+        wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
+      )
+      .option('--json', 'print the result as JSON'),
+  ).action(enrol);
+  command
+    .command('login')
+    .description('Try the PIN, even after a wrong one, and test that the token has the keys.')
+    .argument('<keystore>', 'the bank’s token keystore')
+    .addOption(pinFileOption())
+    .option('--json', 'print the result as JSON')
+    .action(logIn);
+}
+
+async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
+  const { label, backup } = flags;
+  const module = resolve(flags.module);
+  if (flags.kdfCost !== undefined && !flags.new) usageError('--kdf-cost requires --new');
+  if (resolve(backup) === resolve(keystore)) usageError('--backup must be another file than the keystore');
+  expectPermissions(module, 'trusted');
+  expectNew(backup);
+  if (flags.new) asOutput(keystore, () => mkdirSync(dirname(keystore), { recursive: true, mode: 0o700 }));
+  else expectEncryptedKeystore(keystore);
+  const bls = await loadBls();
+  const created = flags.new ? await newKeystore(keystore, flags, bls) : null;
+  const secrets = created?.secrets ?? (await openKeystore(keystore, flags, bls));
+  const identity = toHex(secrets.publicIdentity());
+  try {
+    const pin = await findPin(flags.pinFile, keystoreTerminal);
+    const text = jsonText(await enrolInToken(secrets, { module, label, pin, force: true }));
+    // The backup is durable first, because a token cannot give the keys back.
+    writeNewFiles([{ path: backup, text: created?.text ?? jsonText(readJson(keystore)), mode: SECRET_FILE }]);
+    replaceFile(keystore, text, { mode: SECRET_FILE });
+  } finally {
+    secrets.erase();
+  }
+  if (created) showMnemonic(created.mnemonic);
+  const facts: Fact[] = [
+    ['Token', label],
+    ['Identity', identity],
+    ['Written', `${keystore} (opens only with the token); ${backup} (opens with the password)`],
+    ['Next', `move ${backup} off this machine, and give the node the PIN as keys.pinFile`],
+  ];
+  printPage(flags, { keystore, backup, label, identity }, (paint) => ['', ...labelledLines(facts, paint)]);
+}
+
+function expectEncryptedKeystore(file: string): void {
+  expectKeystore(file);
+  if (readTokenKeystore(file))
+    inputError(file, 'its keys are in a token already; for another token, put the backup in its place first');
+}
+
+async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<void> {
+  const keystore =
+    readTokenKeystore(file) ??
+    inputError(file, 'it is not a token keystore; `concordat token enrol` writes one');
+  const pin = await findPin(flags.pinFile, keystoreTerminal);
+  const secrets = await openTokenKeystore(keystore, { pin, force: true });
+  const identity = toHex(secrets.publicIdentity());
+  secrets.erase();
+  const { label } = keystore;
+  printLines(flags, { label, identity }, [`the token "${label}" accepts the PIN, and signs as ${identity}`]);
+}
