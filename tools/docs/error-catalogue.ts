@@ -211,11 +211,13 @@ const KEYS: Area = {
       'Compare it with your written copy: 24 lower-case words, with one space between them.',
     KEYS_PASSPHRASE_INVALID: 'Pass well-formed Unicode text, or no passphrase.',
     KEYS_PURPOSE_UNKNOWN: 'Use one of the purposes that the message lists.',
+    KEYS_IDENTITY_IN_TOKEN:
+      'Have the token sign instead of reading the key. If a command or a node gives this code, report a bug.',
     KEYS_ERASED: 'Erase the secrets only after their last use, or open the keystore again.',
     KEYSTORE_NOT_OPENED:
       'Check the password in `--password-file`, `keys.passwordFile` or `CONCORDAT_PASSWORD`. If it is right, restore the keystore from a backup, or with `concordat keygen --mnemonic-file`.',
     KEYSTORE_MALFORMED:
-      'Pass the `*.keystore.json` file that `concordat keygen` wrote, or restore it from a backup. When you create one, shorten the description.',
+      'Pass the file that `concordat keygen` or `concordat token enrol` wrote, or restore it from a backup. When you create one, shorten the description.',
     KEYSTORE_PASSWORD_INVALID: 'Choose a password of printable characters that is not empty.',
     KEYSTORE_COST_INVALID:
       'Set `--kdf-cost` or `--max-kdf-cost` within the range in the message, or leave it out.',
@@ -227,11 +229,15 @@ const KEYS: Area = {
       remedy: 'Take it from `crypto.getRandomValues`, and check that it was not erased before use.',
     },
     TOKEN_PACKAGE_MISSING: INSTALL,
-    TOKEN_LOOKUP: "Check the token's label, and that the bank's keys were imported into it exactly once.",
+    TOKEN_LOOKUP:
+      'Check that the token is connected, and that no other has its label. If it has lost the keys, [enrol the backup again](../guides/hardware-token.md#if-something-goes-wrong).',
     TOKEN_KEY_EXPOSED:
-      'Delete the key from the token, and import it again. If it may have been read, [rotate it](../guides/rotate-keys.md).',
+      'Assume that the key was read: create new keys with `concordat token enrol --new`, and [rotate to them](../guides/rotate-keys.md).',
     TOKEN_FAILED:
-      "Look up `reason` in the token's manual. After a wrong PIN, correct it before you try again, because repeated attempts can lock the token.",
+      "Look up `reason` in the token's manual. Repair the token or correct `module` in the token keystore, and start the node again.",
+    TOKEN_PIN_REFUSED:
+      "Correct the PIN in `--pin-file`, `keys.pinFile` or `CONCORDAT_PIN`, and run `concordat token login`. Do not guess, because a few wrong PINs lock the token. Unlock it with the vendor's tools.",
+    TOKEN_PIN_NOT_TRIED: 'Make sure that the PIN is right, and run `concordat token login` once.',
   },
 };
 
@@ -346,7 +352,7 @@ const VERIFYING: Area = {
     RECEIPT_MALFORMED: 'Get the unchanged receipt from its issuer.',
     RECEIPT_WRONG_CONSORTIUM: MANIFEST_OF_EPOCH,
     RECEIPT_NOT_SIGNED:
-      "To issue a receipt, wait until the node has collected more signatures, or pass another bank's `signers.json` as `--signers`. Do not rely on a receipt that fails so.",
+      "To issue a receipt, wait until the node has collected more signatures, or pass another bank's `signers.json` as `--signers`. Do not rely on a receipt that fails with this code.",
     RECEIPT_NOT_PROVEN: DISTRUST,
     RECEIPT_KEY_ABSENT:
       'Check the spelling of `--key`. To [prove the absence](../guides/receipts.md#prove-that-a-key-is-absent), add `--absent`, or `absence` in a program.',
