@@ -108,11 +108,11 @@ async function writeScreenshot() {
   const chromiumSandbox = process.getuid?.() !== 0;
   const browser = await chromium.launch({ executablePath, chromiumSandbox, args: ['--disable-lcd-text'] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1000, height: 1000 }, colorScheme: 'light' });
+    const page = await browser.newPage({ viewport: { width: 1200, height: 800 }, colorScheme: 'light' });
     await page.goto(pathToFileURL('out/report.html').href);
-    // The picture ends below the navigation, so that it cuts no table in half.
-    const { y, height } = await page.locator('header').boundingBox();
-    const png = await page.screenshot({ clip: { x: 0, y: 0, width: 1000, height: y + height + 12 } });
+    // The picture ends below the verdict and the note that this is a dry run.
+    const { y, height } = await page.locator('.origin').boundingBox();
+    const png = await page.screenshot({ clip: { x: 0, y: 0, width: 1200, height: y + height + 12 } });
     if (png.length > MAX_SCREENSHOT_BYTES)
       throw new Error(`the screenshot is too large: ${byteSize(png.length)}`);
     writeFileSync('docs/images/report.png', png);
