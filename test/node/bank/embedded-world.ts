@@ -36,7 +36,6 @@ export class EmbeddedWorld extends World {
   /** The errors that each bank has passed to `onError`. */
   readonly errors: { readonly bank: string; readonly error: Error }[] = [];
   readonly #opened: BankHandle[] = [];
-  readonly #cleanups: (() => Promise<void>)[] = [];
 
   override configure(changes: object = {}): Promise<void> {
     // The long wait keeps every bank in every epoch, however slow the machine is.
@@ -76,13 +75,7 @@ export class EmbeddedWorld extends World {
     return Promise.all([...names].map((name) => this.result(name, epoch)));
   }
 
-  /** Registers work that `closeAll` does after it has closed the banks. */
-  onClose(cleanup: () => Promise<void>): void {
-    this.#cleanups.push(cleanup);
-  }
-
   async closeAll(): Promise<void> {
     await Promise.all(this.#opened.map((bank) => bank.close({ force: true })));
-    for (const cleanup of this.#cleanups.splice(0)) await cleanup();
   }
 }

@@ -148,7 +148,7 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     await expect(world.open('a', { pin: PIN })).rejects.toThrow('its mode is 660');
   });
 
-  it('seals an epoch, signs its receipts, submits to the log, and votes', async () => {
+  it('seals an epoch, signs the root for receipts, submits to the log, and votes', async () => {
     await world.configure({ replication: { machine: '../machine.mjs' } });
     world.write('machine.mjs', COUNTING_MACHINE);
     useToken();
