@@ -311,8 +311,8 @@ describe('entering an epoch under the private profile', () => {
     });
     const connected = {
       oprf: { evaluate, status },
-      status: async () => ({}),
-      baseOf: async () => memoryBases(manifest).empty,
+      status: () => ({}),
+      baseOf: () => memoryBases(manifest).empty,
       linked: () => [1, 2, 3],
       announce() {},
       stopForwarding() {},
