@@ -11,7 +11,7 @@ import { writeConsortium } from './small-consortium.js';
 const SIMULATING = ['simulate', 'sweep', 'decide', 'compare', 'match'];
 
 const folder = new Folder();
-beforeAll(build);
+beforeAll(() => build());
 afterAll(() => folder.remove());
 
 const asModule = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;

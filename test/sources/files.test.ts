@@ -20,7 +20,7 @@ import { Folder } from '../cli/folder.js';
 import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeTable, writeWorkbook } from './forms.js';
 
 const folder = new Folder();
-beforeAll(build);
+beforeAll(() => build());
 afterAll(() => folder.remove());
 const written = (name: string) => join(import.meta.dirname, 'written', name);
 const schema = defineSchema({

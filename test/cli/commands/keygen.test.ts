@@ -13,7 +13,7 @@ const password = 'correct horse battery';
 const mnemonic = generateMnemonic(Uint8Array.from({ length: 32 }, (_, i) => i ** 3 + 7));
 
 let folder: Folder;
-beforeAll(build);
+beforeAll(() => build());
 beforeEach(() => {
   folder = new Folder();
   vi.stubEnv('CONCORDAT_PASSWORD', password);

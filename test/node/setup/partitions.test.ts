@@ -20,7 +20,7 @@ function consortium(terms: object) {
   return { folder, init };
 }
 
-beforeAll(build);
+beforeAll(() => build());
 
 describe('node init with partitions', { timeout: 120_000 }, () => {
   it('creates a valid node for each range under the private profile, and never replaces a lost log', async () => {
