@@ -1,6 +1,7 @@
 /**
  * The test files that `npm run test:slow` runs and `npm test` leaves out, so that `npm test` takes less than three minutes on two
- * cores. A file belongs here if it takes more than about 1.5 seconds, unless its module has no other test file.
+ * cores. A file belongs here if it takes more than about 1.5 seconds, unless its module has no other test file. It also
+ * belongs here if it needs the declaration files, or a package that `tools/install.mjs` installs.
  */
 export const SLOW_FILES: readonly string[] = [
   'test/tools/bench/jobs.test.ts',
@@ -114,6 +115,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/sources/five-forms.test.ts',
   'test/package/api-reports.test.ts',
   'test/package/public-api.test.ts',
+  'test/package/reference.test.ts',
+  'test/cli/commands/schema.test.ts',
   'test/package/docstring-examples.test.ts',
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { type DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
+import type { DuckDBConnection } from '@duckdb/node-api';
 import { strToU8, zipSync } from 'fflate';
 import type { SourceRow } from '../../src/sources/index.js';
 import { openSource, type Source, type SourceOptions } from '../../src/sources/index.js';
@@ -22,6 +22,8 @@ export async function inDuckdb<T>(
   path: string,
   use: (connection: DuckDBConnection) => Promise<T>,
 ): Promise<T> {
+  // The fast tests use this file too, and run without DuckDB.
+  const { DuckDBInstance } = await import('@duckdb/node-api');
   const instance = await DuckDBInstance.create(path, { threads: '1' });
   const connection = await instance.connect();
   try {

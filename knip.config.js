@@ -1,0 +1,41 @@
+import { readFileSync } from 'node:fs';
+
+/** The packages that tools/install.mjs links into node_modules. The project's own manifest does not list them. */
+const { dependencies: linked } = JSON.parse(readFileSync('tools/packages/development/package.json', 'utf8'));
+
+export default {
+  // The package's exports, the npm scripts and the test files are found without being listed.
+  entry: [
+    // Started as threads or child processes, or inlined into pages.
+    'src/**/{main,worker,job-process}.ts',
+    'src/{report,node}/**/*.js',
+    'test/node/*-process.ts',
+    // Programs, and modules that they bundle at run time.
+    'src/node/temporal/workflows.ts',
+    'test/**/main.{ts,mjs}',
+    'test/mutation/{run-one.mjs,scenarios.ts,mutation.ts}',
+    'test/mutation/attacks/{feeds,log/attacks}.ts',
+    'test/browser/*',
+    'tools/**/*.{mjs,js}',
+    'tools/**/main.ts',
+    // tools/docs loads the built form of this file.
+    'src/cli/program.ts',
+    'tools/api/{names,update}.ts',
+    'tools/measurements/*.ts',
+    'tools/playground/page/markup.ts',
+    'examples/**/*.mjs',
+  ],
+  project: ['{src,test,tools,examples}/**/*.{ts,mjs,js}'],
+  ignoreExportsUsedInFile: { interface: true, type: true },
+  ignoreDependencies: [
+    ...Object.keys(linked),
+    // Loaded by a computed name.
+    '@photostructure/sqlite',
+    'zengin-code-.*',
+    // merkletreejs imports it without declaring it, and a browser has none built in.
+    'buffer',
+  ],
+  ignoreBinaries: ['biome', 'knip', 'typedoc', 'mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
+  // The name of the documentation site's theme, which is not a package.
+  ignoreUnresolved: ['site'],
+};
