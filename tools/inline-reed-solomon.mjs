@@ -1,7 +1,7 @@
 // Writes src/crypto/slices/reed-solomon-wasm.ts with the WebAssembly module and the licence of the installed
 // Reed-Solomon package. Run it after upgrading that package and `npm run build`. A test fails if the file is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { multiplicationTable } from '../dist/crypto/slices/galois-field.js';
+import { multiplicationTable } from '../dist/crypto/slices/reed-solomon-module.js';
 
 const name = '@digitaldefiance/reed-solomon-erasure.wasm';
 const module = new URL(import.meta.resolve(`${name}/wasm`));

@@ -131,12 +131,6 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/crypto/slices/erasure.test.ts'],
   },
   {
-    name: 'Reed-Solomon coding by Lagrange interpolation, with which `concordat/verify` checks evidence',
-    files: ['src/crypto/slices/compact-erasure.ts'],
-    testedAgainst: 'the third-party coder',
-    tests: ['test/crypto/slices/compact-erasure.test.ts'],
-  },
-  {
     name: 'Transcripts and batched DLEQ proofs of RFC 9497, with derived nonces',
     files: ['src/crypto/oprf/voprf.ts', 'src/crypto/oprf/dleq.ts'],
     testedAgainst: "the RFC's vectors, and noble's client and server",

@@ -10,8 +10,8 @@ import { Installed } from './installed.js';
 
 /** The limits in bytes, gzipped. */
 const MAX_VERIFY_LOADED = 90_000;
-const MAX_VERIFY_IN_ONE_FILE = 110_000;
-const MAX_VERIFY_SEAL_IN_ONE_FILE = 100_000;
+const MAX_VERIFY_IN_ONE_FILE = 140_000;
+const MAX_VERIFY_SEAL_IN_ONE_FILE = 125_000;
 const MAX_SHAMIR = 15_000;
 
 const TREE_BUILDER = /node_modules\/(merkletreejs|buffer)\//;
@@ -81,7 +81,7 @@ describe('concordat/verify', async () => {
   });
 
   it.each(['concordat', 'concordat/verify'])(
-    'verifySeal of %s takes at most 100 kB in one file, with all checks of evidence',
+    'verifySeal of %s takes at most 125 kB in one file, with all checks of evidence',
     async (entry) => {
       await bundle(project, `export { isConcordatError, verifySeal } from '${entry}';`, directory);
       expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_VERIFY_SEAL_IN_ONE_FILE);

@@ -56,14 +56,3 @@ export function fragmentLength(length: number, k: number, n: number): number {
   if (n * each > MAX_CODED) erasureError({ code: 'ERASURE_TOO_LONG', limit: MAX_CODED, got: n * each });
   return each;
 }
-
-/**
- * An implementation of the erasure code that erasure.ts describes. All implementations give the same bytes. They need not
- * validate fragments: the caller passes at least k, with indices below n and of the length that {@link fragmentLength} gives.
- */
-export interface ErasureCode {
-  /** Encodes a payload into n fragments, any k of which reconstruct it. */
-  encode(payload: Uint8Array, k: number, n: number): Uint8Array[];
-  /** Reconstructs a payload of `length` bytes from the k fragments with the lowest indices. */
-  decode(fragments: ReadonlyMap<number, Uint8Array>, k: number, n: number, length: number): Uint8Array;
-}

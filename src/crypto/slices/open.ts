@@ -16,7 +16,7 @@ import {
   type Slice,
   type SliceDigest,
 } from './dispersal.js';
-import { type ErasureCode, MAX_FRAGMENTS } from './fragments.js';
+import * as erasure from './erasure.js';
 
 /** The nonce can be constant because each key encrypts only one payload: see `deal`. */
 const NONCE = new Uint8Array(12);
@@ -117,7 +117,7 @@ export function checkSliceDigest(dispersal: Dispersal, digest: SliceDigest): Sli
 /**
  * The maximum number of slices that `open` accepts: every slice from every bank of the largest consortium.
  */
-const MAX_SLICES = MAX_FRAGMENTS ** 2;
+const MAX_SLICES = erasure.MAX_FRAGMENTS ** 2;
 
 /**
  * The result of {@link open}. `incomplete` means that more slices are needed, and says nothing about the
@@ -151,7 +151,7 @@ export type Opening =
  * @throws `ArgumentError` if the dispersal did not come from {@link Dispersal.accept}, or `slices` is not an array of
  * at most 2^16 items.
  */
-export function open(dispersal: Dispersal, slices: readonly Slice[], erasure: ErasureCode): Opening {
+export function open(dispersal: Dispersal, slices: readonly Slice[]): Opening {
   const { header, binding, codedLength, keyCommitments } = expectDispersal(dispersal);
   const { n, k } = header;
   const held = expectList(slices, 'slices', MAX_SLICES).filter(

@@ -8,7 +8,6 @@ import { keyedHash } from '../hashes/hash.js';
 import { MerkleTree } from '../merkle/merkle.js';
 import { deal as dealShares, feldman } from '../sharing/verifiable-sharing.js';
 import {
-  type Dispersal,
   type DispersalHeader,
   type DispersalShape,
   dispersalBinding,
@@ -17,7 +16,7 @@ import {
   TAG_LENGTH,
 } from './dispersal.js';
 import * as erasure from './erasure.js';
-import { leaves, type Opening, open as openWith, withCipher } from './open.js';
+import { leaves, withCipher } from './open.js';
 
 export {
   Dispersal,
@@ -27,11 +26,7 @@ export {
   type Slice,
   sliceCodec,
 } from './dispersal.js';
-export { checkSlice, checkSliceDigest } from './open.js';
-
-/** Reconstructs and decrypts a payload from untrusted slices, as open.ts describes, with the coder that {@link deal} uses. */
-export const open = (dispersal: Dispersal, slices: readonly Slice[]): Opening =>
-  openWith(dispersal, slices, erasure);
+export { checkSlice, checkSliceDigest, open } from './open.js';
 
 /**
  * Derives all randomness of a dispersal: the scalar that is secret-shared, and {@link WIDE_LENGTH} bytes for

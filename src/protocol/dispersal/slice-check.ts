@@ -2,7 +2,6 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Dispersal, DispersalShape, Slice } from '../../crypto/slices/dispersal.js';
-import type { ErasureCode } from '../../crypto/slices/fragments.js';
 import { checkSliceDigest, open } from '../../crypto/slices/open.js';
 import type { Manifest } from '../config/manifest.js';
 import { statisticsWidth } from '../config/payload-size.js';
@@ -30,8 +29,6 @@ export interface AcceptedSlices extends SlicesId {
   /** The dealer's commitment for the header's epoch and run. */
   readonly commitment: SignedCommitment;
   readonly dispersal: Dispersal | null;
-  /** The suite's erasure code, with which the dispersal is opened. */
-  readonly erasure: ErasureCode;
   /**
    * The VSS commitments against which shares of the statistics are checked. Null unless the mode is
    * `aggregate`.
@@ -119,7 +116,6 @@ export function acceptSlices(
     root: slicesRoot(header),
     commitment,
     dispersal: acceptedDispersal,
-    erasure: suite.erasure,
     statistics: acceptedStatistics,
     ...(namedRows && { namedRows }),
   };
@@ -187,11 +183,11 @@ export type SlicesOpening =
  * @param claims the claims whose digest is in the header; the caller has checked that
  */
 export function openSlices(
-  { manifest, commitment, dispersal, erasure }: AcceptedSlices,
+  { manifest, commitment, dispersal }: AcceptedSlices,
   slices: readonly Slice[],
   claims: ClaimedVersions,
 ): SlicesOpening {
   if (!dispersal) return { verdict: 'opened', entries: [], statistics: null };
-  const opening = open(dispersal, slices, erasure);
+  const opening = open(dispersal, slices);
   return opening.verdict === 'opened' ? checkPayload(manifest, commitment, claims, opening.payload) : opening;
 }

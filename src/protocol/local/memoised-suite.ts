@@ -21,7 +21,7 @@ export function memoisedSuite(suite: Suite): Suite {
     if (!known.has(key)) known.set(key, compute());
     return known.get(key) as T;
   };
-  const { bls, vrf, identity, dispersal, erasure, ristretto } = suite;
+  const { bls, vrf, identity, dispersal, ristretto } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
   const bytesOf = (key: ProvenKey): Uint8Array => {
     const bytes = keyBytes.get(key) ?? key.bytes;
@@ -57,7 +57,6 @@ export function memoisedSuite(suite: Suite): Suite {
         once('identity', [key, message, signature], () => identity.verify(key, message, signature)),
     },
     dispersal: memoisedDispersal(dispersal, once),
-    erasure,
   };
 }
 

@@ -35,7 +35,7 @@ interface Verifier {
 /** Loads the checks of evidence and of reconfigurations, with the complete suite. */
 export async function loadFullVerifier() {
   const verifier = await import('./full-verifier.js');
-  return { ...verifier, suite: verifier.verifierSuite(await loadBls()) };
+  return { ...verifier, suite: verifier.defaultSuite(await loadBls()) };
 }
 
 /**

@@ -19,7 +19,7 @@ export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
     work.verifications++;
     return result;
   };
-  const { bls, vrf, identity, dispersal, erasure, ristretto } = suite;
+  const { bls, vrf, identity, dispersal, ristretto } = suite;
   return {
     ristretto,
     bls: {
@@ -42,7 +42,6 @@ export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
       verify: (key, message, signature) => checked(identity.verify(key, message, signature)),
     },
     dispersal,
-    erasure,
   };
 }
 

@@ -4,10 +4,7 @@ import { identity } from '../../crypto/keys/identity.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import { compactErasure } from '../../crypto/slices/compact-erasure.js';
 import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dispersal.js';
-import * as erasure from '../../crypto/slices/erasure.js';
-import type { ErasureCode } from '../../crypto/slices/fragments.js';
 
 /**
  * Ed25519 (RFC 8032) as the protocol uses it.
@@ -54,8 +51,6 @@ export interface Suite {
   readonly identity: IdentityScheme;
   /** @internal Validates dispersed slices and shared statistics. */
   readonly dispersal: DispersalScheme;
-  /** @internal Opens dispersed payloads. */
-  readonly erasure: ErasureCode;
   /** @internal The group of the OPRF and of its key generation. Only the `private` profile uses it. */
   readonly ristretto: Ristretto;
 }
@@ -79,10 +74,5 @@ const dispersal: DispersalScheme = {
  * the same bytes several times more slowly
  */
 export function defaultSuite(bls: Bls, ristretto: Ristretto = nobleRistretto): Suite {
-  return { bls, vrf: ell2, identity, dispersal, erasure, ristretto };
-}
-
-/** Returns the suite of `concordat/verify`. It gives the same results as {@link defaultSuite}, and makes a smaller bundle. */
-export function verifierSuite(bls: Bls): Suite {
-  return { bls, vrf: ell2, identity, dispersal, erasure: compactErasure, ristretto: nobleRistretto };
+  return { bls, vrf: ell2, identity, dispersal, ristretto };
 }
