@@ -39,7 +39,7 @@ export type LogError =
 
 /** The advice that error messages give if a log may lack something that the bank has signed. */
 export const RECOVERY_ADVICE =
-  "start once with --log lost (in the library, log: 'lost'), never with an older copy";
+  "start once with --log lost (openBank's option is writeAheadLog), never with an older copy";
 
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {

@@ -123,7 +123,7 @@ export class LogFile {
     if (!(await fileOperation(path, 'look', () => fs.exists(path))))
       throwLogError(
         { code: 'LOG_MISSING', path },
-        `there is no ${identity.kind}; a bank that never signed under this manifest starts once with --log new, any other with --log lost (in the library, log: 'new' or 'lost')`,
+        `there is no ${identity.kind}; a bank that never signed under this manifest starts once with --log new, any other with --log lost (openBank's option is writeAheadLog)`,
       );
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {

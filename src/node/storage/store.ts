@@ -293,7 +293,7 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
   if (await exists(fs, path))
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      "there is a log already: start without --log new (in the library, without log: 'new')",
+      "there is a log already: start without --log new (openBank's option is writeAheadLog)",
     );
   const history = join(directory, 'history');
   if (await exists(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
