@@ -28,7 +28,7 @@ export default {
   project: ['{src,test,tools,examples}/**/*.{ts,mjs,js}'],
   ignoreExportsUsedInFile: { interface: true, type: true },
   ignoreDependencies: [
-    ...Object.keys(linked),
+    new RegExp(`^(${Object.keys(linked).join('|')})$`),
     // Loaded by a computed name.
     '@photostructure/sqlite',
     'zengin-code-.*',
@@ -36,6 +36,4 @@ export default {
     'buffer',
   ],
   ignoreBinaries: ['biome', 'knip', 'typedoc', 'mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
-  // The name of the documentation site's theme, which is not a package.
-  ignoreUnresolved: ['site'],
 };

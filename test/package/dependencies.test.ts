@@ -70,6 +70,27 @@ describe('docs/reference/dependencies.md', () => {
   });
 });
 
+describe('the packages that `npm ci` installs for development', () => {
+  const lock = JSON.parse(textOf('package-lock.json')) as {
+    packages: Record<string, { hasInstallScript?: boolean }>;
+  };
+  const { allowScripts } = JSON.parse(textOf('package.json')) as { allowScripts: Record<string, boolean> };
+
+  it('include none of those that scripts install on first use', () => {
+    for (const set of readdirSync(join(ROOT, 'tools/packages'))) {
+      const { dependencies } = JSON.parse(textOf(`tools/packages/${set}/package.json`)) as typeof PACKAGE;
+      expect(Object.keys(dependencies).filter((name) => `node_modules/${name}` in lock.packages)).toEqual([]);
+    }
+  });
+
+  it('have no install script about which npm would warn', () => {
+    const withScript = Object.entries(lock.packages)
+      .filter(([, { hasInstallScript }]) => hasInstallScript)
+      .map(([place]) => place.split('node_modules/').at(-1));
+    expect(withScript.sort()).toEqual(Object.keys(allowScripts).sort());
+  });
+});
+
 describe('what runs where', () => {
   it('no code compiles WebAssembly but that of SipHash and of the Reed-Solomon engine', () => {
     const compiling = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
