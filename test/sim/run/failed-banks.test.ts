@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
@@ -156,7 +156,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
   });
 });
 
-describe('reconcile', () => {
+describeWithExternalData('reconcile', () => {
   const failure = async (change: Partial<DatasetsRunOptions>): Promise<unknown> => {
     try {
       await datasetsOutcome({ schema, datasets: copies, ...change });
