@@ -1,5 +1,6 @@
 // `npm run build`: compiles src/ into dist/ with esbuild, deletes output whose source is gone, and bundles the playground
-// and the chart library. It does not check types.
+// and the chart library. It does not check types. `npm ci` runs it as the script `postprepare`, because npm would warn
+// everyone who installs the packed package about a script named `prepare`.
 //
 // `npm run build:types` (the option --types) also emits the declaration files with the TypeScript compiler, which takes
 // ten times as long. Only the packed package, the API reports and their tests need them.
