@@ -44,11 +44,11 @@ function linkFactoryOf(
   onEvent: (event: LinkEvent) => void,
 ): LinksFor {
   const { bank, listen } = config;
-  if (transport) return (membership) => transport.links({ ...membership, bank, onEvent });
+  if (transport) return (membership) => transport.links({ onEvent, ...membership, bank });
   const tcp = tlsTransport({ listen: listen!, peers: config.peers });
   return (membership, peers) => {
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
-    return tcp.links({ ...membership, bank, onEvent });
+    return tcp.links({ onEvent, ...membership, bank });
   };
 }
 
@@ -68,7 +68,8 @@ export async function openConnectedBank(
   const { config, monitor } = dependencies;
   const { bank, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
-  const linksFor = linkFactoryOf(setup, config, (event) => onLinkEvent(event, session, dependencies));
+  const reportLink = (event: LinkEvent): void => onLinkEvent(event, session, dependencies);
+  const linksFor = linkFactoryOf(setup, config, reportLink);
   let periods: NodePeriods | null = null;
   const secrets = await setup.keyring.secretsOf(session.consortium);
   const links = linksFor({ manifest, identity: secrets });
@@ -184,6 +185,7 @@ export async function openConnectedBank(
         await setup.keyring.secretsOf(previous),
         config,
         (from) => session.mayForwardTo(from),
+        reportLink,
       );
   } catch (error) {
     dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));

@@ -31,7 +31,7 @@ import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import { encodeFrame } from '../host/channels.js';
 import type { Node } from '../host/node.js';
-import type { Membership, PeerTransport } from '../transport/types.js';
+import type { LinkEvent, Membership, PeerTransport } from '../transport/types.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {
@@ -242,6 +242,9 @@ export function storeForwarded(
  * Forwards the reconfiguration to banks that missed it: accepts links under the previous manifest, and
  * answers a message on them with the reconfiguration if `mayAnswer` allows it. These links dial nobody and
  * decode nothing.
+ *
+ * After a rotation the caller erases `identity`, so a token's endorsement of these links cannot be renewed. They
+ * then stop, and leave the forwarding to the banks that kept their keys.
  */
 export async function openForwarding(
   linksFor: (membership: Omit<Membership, 'bank'>) => PeerTransport,
@@ -249,12 +252,17 @@ export async function openForwarding(
   identity: BankSecrets,
   { successors }: { readonly successors: string },
   mayAnswer: (from: number) => boolean,
+  report: (event: LinkEvent) => void,
 ): Promise<PeerTransport> {
   const message = encodeFrame(
     'succession',
     readInput(reconfigurationFile(successors, consortium.chain.epoch), MAX_RECONFIGURATION_BYTES),
   );
-  const old = linksFor({ manifest: consortium.previous!.manifest, identity, dial: false });
+  const onEvent = (event: LinkEvent): void => {
+    if (event.type === 'refused' && event.reason === 'not-renewed') void old.stop();
+    else report(event);
+  };
+  const old = linksFor({ manifest: consortium.previous!.manifest, identity, dial: false, onEvent });
   await old.start((from) => {
     if (mayAnswer(from)) old.send(from, message);
   });

@@ -39,10 +39,7 @@ export interface NodeSetup {
  * Creates this bank's links under a manifest.
  * @param peers addresses that the settings have gained since the session began
  */
-export type LinksFor = (
-  membership: Omit<Membership, 'bank' | 'onEvent'>,
-  peers?: NodeConfig['peers'],
-) => PeerTransport;
+export type LinksFor = (membership: Omit<Membership, 'bank'>, peers?: NodeConfig['peers']) => PeerTransport;
 
 /** A running bank with its links. */
 export interface ConnectedBank
