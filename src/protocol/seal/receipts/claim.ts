@@ -42,7 +42,7 @@ import {
  */
 export type VerifiedClaim =
   /** The key has this row. Undecided fields are omitted. */
-  | { readonly state: 'present'; readonly row: Row; readonly override?: number }
+  | { readonly state: 'present'; readonly row: Row }
   /** Some bank holds the key, but nothing about it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
   /** The key has no row and is not undecided. */
