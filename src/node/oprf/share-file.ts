@@ -163,13 +163,12 @@ export function readShare(
  * those, in turn) that never came into force. They must go too: they are shares of the same key, or a
  * one-time secret that decrypts such a share from the public dealings. Call it only once the terms `inForce`
  * have taken effect. Nothing is erased if both terms have the same sharing.
- * @returns the erased files
  * @throws `OUTPUT_FAILED`
  */
-export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce: OprfTerms): string[] {
+export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce: OprfTerms): void {
   const gone = sharingId(old);
   const kept = sharingId(inForce);
-  if (gone === kept || !existsSync(folder)) return [];
+  if (gone === kept || !existsSync(folder)) return;
   const files = readdirSync(folder).flatMap((file) => {
     const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
     const path = join(folder, file);
@@ -187,7 +186,6 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
   // predecessor.
   const paths = [...dead].map(({ path }) => path).reverse();
   for (const path of paths) eraseSecret(path);
-  return paths;
 }
 
 /**
