@@ -139,7 +139,6 @@ export class SimulatedConsortium {
       new OprfRounds({
         ...options,
         consortium: this.consortium,
-        // Fork labels determine the run, so they keep their original spelling.
         random: this.#random.fork('oprf'),
         epoch: chain.epoch,
         previous: previous ? previous.#oprfRounds : null,
