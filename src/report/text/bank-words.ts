@@ -32,7 +32,7 @@ export function shownState(bank: Pick<BankReport, 'state' | 'adversary'>, differ
 export const STATE_MEANING: Readonly<Record<ShownState, string>> = {
   agreed: 'sealed the common result',
   outvoted: 'attacked, and the result overrules some of its records',
-  'not-caught': 'attacked, but the honest banks have no proof against it',
+  'not-caught': 'ran an attack strategy, but the honest banks have no proof against it',
   divergent: 'was outvoted on unusually many keys, or computed a result that differs from the sealed one',
   behind: 'sent messages, but does not have the sealed result yet',
   silent: 'sent nothing, or stopped early',

@@ -105,24 +105,44 @@ function attackAnswer(report: Report, findings: Findings, command: RunCommand): 
   const rest = strategies.length - MAX_STRATEGIES;
   if (rest > 0)
     details.push(`The table of banks lists ${counted(rest, 'more strategy', 'more strategies')}.`);
+  if (command === 'simulate') details.push(...unusedStrategiesInWords(report));
   const headline = `${subjectOf(names, report.banks)} ${names.length === 1 ? 'was an attacker' : 'were attackers'}`;
   return { topic: 'Attack', headline, tone: 'bad', details };
 }
 
-/** Names the option that adds an attacker to a run that has none. */
-function howToAttack({ parameters }: Report, command: RunCommand): string {
-  if (command === 'reconcile') return 'Add one with --adversary BANK=falsify.';
+/** Returns the strategies that `simulate --adversary` named, in order. */
+function namedStrategies({ parameters }: Report): string[] {
   const { adversaries = 'none' } = parameters;
-  return adversaries === 'none'
-    ? 'Add attackers with --adversary falsify,equivocate.'
-    : '--adversary had no effect, because the number of Byzantine banks is 0. Set it with --actual-faults.';
+  return adversaries === 'none' ? [] : String(adversaries).split(',');
+}
+
+/** Names the strategies that no bank ran, so that a reader does not take them as withstood. */
+function unusedStrategiesInWords(report: Report): string[] {
+  const unused = new Set(namedStrategies(report));
+  for (const { adversary } of report.perBank) if (adversary !== null) unused.delete(adversary);
+  if (unused.size === 0) return [];
+  const names = [...unused].map((name) => `“${name}”`).join(' or ');
+  return [`No bank ran ${names}, because each Byzantine bank runs one strategy. Add banks with -n.`];
+}
+
+/** Names the options that add an attacker to a run that has none. */
+function howToAttack(report: Report, command: RunCommand): string {
+  if (command === 'reconcile') return 'Add one with --adversary BANK=falsify.';
+  if (namedStrategies(report).length > 0)
+    return '--adversary had no effect, because the number of Byzantine banks is 0. Set it with -f or --actual-faults.';
+  if (report.faults === 0) return 'These banks tolerate none. Add one with -n 4 -f 1 --adversary falsify.';
+  if (report.faults === 1) return 'Add one with --adversary falsify.';
+  return 'Add attackers with --adversary falsify,equivocate.';
 }
 
 /** Describes what became of an attacker that differs from the result on `keys` keys. */
 function fateOf(bank: BankReport, keys: number): string {
   if (bank.state === 'faulty') return `It is proven faulty: it ${evidenceOf(bank)}`;
   if (keys > 0) return `It was outvoted on ${counted(keys, 'key')}`;
-  return `Its final state is “${STATE_WORD[shownState(bank, keys)]}”`;
+  const state = shownState(bank, keys);
+  // A strategy for leaders does nothing in a run in which its bank never leads.
+  const reason = state === 'not-caught' ? ': it left no proof, or had no chance to attack' : '';
+  return `Its final state is “${STATE_WORD[state]}”${reason}`;
 }
 
 /** Counts the final states of several attackers. */
@@ -175,7 +195,11 @@ function disagreementOf(honest: readonly BankReport[], noun: string): string {
 function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, command: RunCommand): string[] {
   if (protocol === 'naive') return [];
   const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
-  if (reconcileCalls > 0) return [`${ran} without a clear majority.`];
+  if (reconcileCalls > 0) {
+    const skipped = keys.disputed - reconcileCalls;
+    const rest = `Another ${grouped(skipped)} stayed closed or turned out not to exist.`;
+    return [`${ran} without a clear majority.`, ...(skipped > 0 ? [rest] : [])];
+  }
   if (keys.disputed > 0) return [`${ran}, because no disputed record was opened.`];
   const hint = command === 'simulate' ? ['Add disputes with --disputed SHARE.'] : [];
   return [`${ran}, because none was disputed.`, ...hint];
@@ -188,7 +212,9 @@ function bytesAnswer(report: Report): Answer {
   const oprfBytes = report.oprf?.bytes ?? 0;
   const bytes = report.bytes.total + oprfBytes;
   const scope = [
-    ...(oprfBytes > 0 ? [`This includes ${byteSize(oprfBytes)} for the OPRF of the private profile.`] : []),
+    ...(oprfBytes > 0
+      ? [`Concordat’s bytes include ${byteSize(oprfBytes)} for the OPRF of the private profile.`]
+      : []),
     ...(epochs > 1 ? [`These are the bytes of the last of ${grouped(epochs)} epochs.`] : []),
   ];
   const uncompared = (...details: string[]): Answer => ({

@@ -50,6 +50,27 @@ describe('the answer on the attack', () => {
     expect(agreement.headline).toBe('All 4 banks hold the same root');
   });
 
+  it.each([
+    [0, '-n 4 -f 1 --adversary falsify.'],
+    [1, 'with --adversary falsify.'],
+    [2, 'with --adversary falsify,equivocate.'],
+  ])('suggests no more attackers than a simulation with f = %i runs', (faults, options) => {
+    const [attack] = overviewOfRun(report({ faults }), found(), 'simulate');
+    expect(attack!.details).toEqual([expect.stringContaining(options)]);
+  });
+
+  it('names the strategies that were asked for, but that no bank ran', () => {
+    const detailsOf = (adversaries: string) =>
+      overviewOfRun(attacked({ parameters: { adversaries } }), found(), 'simulate')[0]!.details.join(' ');
+    expect(detailsOf('falsify,equivocate,silent')).toContain('No bank ran “equivocate” or “silent”');
+    expect(detailsOf('falsify')).not.toContain('No bank ran');
+  });
+
+  it('does not claim that a bank which left no trace had its chance to attack', () => {
+    const [attack] = overviewOfRun(attacked(), found(), 'simulate');
+    expect(attack!.details).toEqual([expect.stringContaining('or had no chance to attack')]);
+  });
+
   it('groups many attackers by strategy, and the table still lists each', () => {
     const perBank = Array.from({ length: 100 }, (_, i) =>
       sampleBank(`bank-${i}`, i < 33 ? { adversary: 'crash', state: i < 30 ? 'silent' : 'agreed' } : {}),
@@ -88,6 +109,13 @@ describe('the answer on agreement', () => {
   it('does not count a bank that was away', () => {
     const perBank = [...withAttacker.slice(0, 3), sampleBank('d', { resultRoot: null, state: 'behind' })];
     expect(answersOf(report({ perBank })).agreement.headline).toBe('2 of 3 honest banks hold this root');
+  });
+
+  it('accounts for the disputed keys that did not reach the reconcile function', () => {
+    const detailsOf = (disputed: number) =>
+      answersOf(report({ reconcileCalls: 47, keys: counts({ disputed }) })).agreement.details.join(' ');
+    expect(detailsOf(56)).toMatch(/ran on 47 keys.*Another 9 stayed closed/);
+    expect(detailsOf(47)).not.toContain('Another');
   });
 
   it('warns after a violation', () => {
