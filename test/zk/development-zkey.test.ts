@@ -11,7 +11,12 @@ import { IS_LONG } from '../sweep.js';
 
 vi.mock('../../src/zk/tools/peers.js', async (original) => {
   const peers = await original<typeof import('../../src/zk/tools/peers.js')>();
-  return { ...peers, inPackage: (path: string) => peers.inPackage(path.replace('.zkey.br', '.missing')) };
+  return {
+    ...peers,
+    inPackage: (path: string) => peers.inPackage(path.replace('.zkey.br', '.missing')),
+    // The fast tests run without snarkjs and circom, which only the generation of the key needs.
+    peerFolder: (name: 'snarkjs' | 'circom2') => (IS_LONG ? peers.peerFolder(name) : name),
+  };
 });
 
 const folder = new Folder();
