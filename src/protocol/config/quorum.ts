@@ -25,7 +25,7 @@ export function expectTolerance(banks: number, faults: number): void {
   throw new ConcordatError<QuorumError>(
     { code: 'TOO_MANY_FAULTS', banks, faults },
     sane
-      ? `${banks} banks tolerate at most ${maxFaults(banks)} Byzantine ones, not ${faults}: n ≥ 3f + 1 is needed`
+      ? `${banks} banks tolerate at most ${maxFaults(banks)} of them being Byzantine, not ${faults}: n ≥ 3f + 1 is needed`
       : `${banks} banks of which ${faults} are Byzantine: both must be whole numbers, with at least one bank`,
   );
 }
