@@ -32,9 +32,9 @@ describe('what is refused before anything runs', () => {
     ['no banks', () => reconciling({ schema, datasets: {} }), 'with at least one bank'],
     ['nothing at all', () => reconciling({}), 'schema is not a schema'],
     [
-      'rows without a Dataset',
-      () => reconciling({ schema, datasets: { a: rows } }),
-      'Dataset.fromObjects creates one',
+      'a promise of rows',
+      () => reconciling({ schema, datasets: { a: Promise.resolve(rows) } }),
+      'has "a", which is neither a list of rows nor a Dataset: await a promise',
     ],
     [
       'an unknown mode',
