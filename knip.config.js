@@ -13,7 +13,7 @@ export default {
     // Programs, and modules that they bundle at run time.
     'src/node/temporal/workflows.ts',
     'test/**/main.{ts,mjs}',
-    'test/mutation/{run-one.mjs,scenarios.ts,mutation.ts}',
+    'test/mutation/{run-batch.mjs,scenarios.ts,mutation.ts}',
     'test/mutation/attacks/{feeds,log/attacks}.ts',
     'test/browser/*',
     'tools/**/*.{mjs,js}',

@@ -4,13 +4,18 @@
 //   npm run mutation -- [--only NAME[,NAME…]] [--seeds N] [--check]
 //
 // --check only tests that each mutation still applies. Exits with 1 if a mutation is missed or does not apply.
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { applyMutation } from './apply.mjs';
 import { mutations } from './mutations.mjs';
 
-const RUN_ONE = join(import.meta.dirname, 'run-one.mjs');
+const RUN_BATCH = join(import.meta.dirname, 'run-batch.mjs');
+/** The most mutations for one process, which keeps a copy of the sources for each. */
+const BATCH_SIZE = 25;
+/** The time limit for one mutation. */
 const TIMEOUT_MS = 20 * 60_000;
 
 function usage(reason) {
@@ -40,42 +45,49 @@ function readOptions() {
   return { seeds, check: values.check, chosen: mutations.filter(({ name }) => names.includes(name)) };
 }
 
-/** Runs a mutation's scenarios in a child process, because mutated code may never terminate. */
-function runScenarios(version, { name }, first, last) {
-  const args = [RUN_ONE, version, name, String(first), String(last)];
-  const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
-    encoding: 'utf8',
-    timeout: TIMEOUT_MS,
-  });
-  if (error) throw error;
-  if (status !== 0) throw new Error(/^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr.trim());
-  return JSON.parse(stdout);
+/**
+ * Tests mutations in a child process, because mutated code may never terminate, and yields their outcomes in order.
+ * If the process ends early, the mutation that it was testing has failed, and the rest are left to the caller.
+ */
+async function* testBatch(batch, seeds) {
+  const names = batch.map(({ name }) => name);
+  const child = spawn(process.execPath, ['--max-semi-space-size=64', RUN_BATCH, String(seeds), ...names]);
+  const stderr = text(child.stderr);
+  const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
+  let tested = 0;
+  for await (const line of createInterface({ input: child.stdout })) {
+    timer.refresh();
+    tested++;
+    yield JSON.parse(line);
+  }
+  clearTimeout(timer);
+  if (tested === batch.length) return;
+  const errors = child.killed ? 'out of time' : (await stderr).trim();
+  yield { passed: false, line: `FAILED: ${/^\w*Error\b.*/m.exec(errors)?.[0] ?? errors}` };
 }
 
-/** Returns whether the mutation was caught, and one line that says how. */
-function testMutation(mutation, seeds) {
-  const { seed, alarm, others } = runScenarios('mutated', mutation, 1, seeds);
-  if (alarm === null) return { passed: false, line: [`MISSED in ${seeds} seeds`, ...others].join('; ') };
-  const control = runScenarios('original', mutation, seed, seed);
-  const falseAlarm = control.alarm ?? control.others[0];
-  if (falseAlarm) return { passed: false, line: `an alarm is raised without the mutation: ${falseAlarm}` };
-  return { passed: true, line: `seed ${seed}: ${alarm}` };
+function checkMutation(mutation) {
+  try {
+    applyMutation(mutation);
+    return { passed: true, line: 'applies' };
+  } catch (error) {
+    return { passed: false, line: `FAILED: ${error.message}` };
+  }
 }
 
 const { chosen, seeds, check } = readOptions();
+let done = 0;
 let failures = 0;
-for (const mutation of chosen) {
-  const started = performance.now();
-  let outcome;
-  try {
-    applyMutation(mutation);
-    outcome = check ? { passed: true, line: 'applies' } : testMutation(mutation, seeds);
-  } catch (error) {
-    outcome = { passed: false, line: `FAILED: ${error.message}` };
+let started = performance.now();
+while (done < chosen.length) {
+  const batch = chosen.slice(done, done + BATCH_SIZE);
+  for await (const outcome of check ? batch.map(checkMutation) : testBatch(batch, seeds)) {
+    if (!outcome.passed) failures++;
+    const seconds = ((performance.now() - started) / 1000).toFixed(1);
+    console.log(`${chosen[done].name}: ${outcome.line}${check ? '' : ` (${seconds} s)`}`);
+    done++;
+    started = performance.now();
   }
-  if (!outcome.passed) failures++;
-  const seconds = ((performance.now() - started) / 1000).toFixed(1);
-  console.log(`${mutation.name}: ${outcome.line}${check ? '' : ` (${seconds} s)`}`);
 }
 const passes = chosen.length - failures;
 console.log(check ? `${passes} apply, ${failures} do not` : `${passes} caught, ${failures} missed`);

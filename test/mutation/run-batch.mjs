@@ -1,0 +1,111 @@
+// Tests several mutations in one process, which loads the packages and the original sources only once:
+//
+//   node test/mutation/run-batch.mjs SEEDS NAME…
+//
+// Prints one line of JSON for each mutation, in order: whether it was caught, and a text that says how.
+import { basename, join } from 'node:path';
+import { importTypeScript, typeScriptLoader } from '../../tools/import-typescript.mjs';
+import { applyMutation } from './apply.mjs';
+import { mutations } from './mutations.mjs';
+
+/**
+ * The scripted attacks of each campaign: the module, and its export that returns the attacks by title. Every
+ * other campaign is a family of simulator scenarios.
+ */
+const SCRIPTED = {
+  barrier: ['attacks/barrier.ts', 'barrierAttacks'],
+  base: ['attacks/base.ts', 'baseAttacks'],
+  dkg: ['attacks/dkg.ts', 'dkgAttacks'],
+  engines: ['attacks/engines.ts', 'engineAttacks'],
+  'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
+  'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
+  log: ['attacks/log/attacks.ts', 'logAttacks'],
+  rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
+  runs: ['attacks/runs.ts', 'runAttacks'],
+};
+
+/** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
+const NODE_ATTACKS = {
+  'decision-host': '../node/replication/decision-attacks.ts',
+  feeds: 'attacks/feeds.ts',
+  'oprf-node': '../node/oprf/attacks.ts',
+  restart: '../node/restart-attacks.ts',
+};
+
+/** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */
+const STALE_NAME = /ReferenceError|is not defined|is not a function/;
+
+/** Returns a function from a seed to the violations of that run. `load` imports a module with the mutation applied. */
+async function createRunner(mutation, load) {
+  const { campaign, attack: title } = mutation;
+  if (campaign in NODE_ATTACKS) {
+    const { attack } = await load(NODE_ATTACKS[campaign]);
+    const violations = await attack(title).then(
+      () => [],
+      (error) => [error.message.split('\n')[0]],
+    );
+    return () => violations;
+  }
+  if (campaign in SCRIPTED) {
+    const [module, create] = SCRIPTED[campaign];
+    const attacks = await (await load(module))[create]();
+    const matches =
+      title in attacks ? [title] : Object.keys(attacks).filter((each) => each.startsWith(title));
+    if (matches.length !== 1) throw new Error(`${matches.length} attacks start with "${title}"`);
+    return attacks[matches[0]];
+  }
+  return (await load('scenarios.ts')).createRunner(mutation);
+}
+
+/** Runs the seeds until the expected alarm is raised. Returns the seed and the alarm, or nulls, and up to five other violations. */
+async function search(mutation, load, first, last) {
+  const run = await createRunner(mutation, load);
+  const others = [];
+  for (let seed = first; seed <= last; seed++) {
+    const violations = run(seed);
+    const alarm = violations.find((each) => mutation.alarm.test(each) && !STALE_NAME.test(each));
+    if (alarm !== undefined) return { seed, alarm, others };
+    if (violations.length > 0 && others.length < 5) others.push(`${seed}: ${violations[0]}`);
+  }
+  return { seed: null, alarm: null, others };
+}
+
+/** Returns a function that calls `create` once for the absolute path of each module of this folder. */
+function oncePerModule(create) {
+  const known = new Map();
+  return (module) => {
+    if (!known.has(module)) known.set(module, create(join(import.meta.dirname, module)));
+    return known.get(module);
+  };
+}
+
+const [seeds, ...names] = process.argv.slice(2);
+const batch = names.map((name) => mutations.find((each) => each.name === name));
+const editedFiles = batch.flatMap(({ edits }) => edits.map(({ file }) => basename(file)));
+
+/** The sources that the current mutation replaces, by absolute path. */
+let changed = new Map();
+const replaceSources = {
+  name: 'mutation',
+  setup: (build) =>
+    build.onLoad({ filter: new RegExp(`(${editedFiles.join('|')})$`) }, ({ path }) =>
+      changed.has(path) ? { contents: changed.get(path), loader: 'ts' } : undefined,
+    ),
+};
+const loadOriginal = oncePerModule(importTypeScript);
+const mutatedLoader = oncePerModule((path) => typeScriptLoader(path, [replaceSources]));
+const loadMutated = async (module) => (await mutatedLoader(module))();
+
+async function testMutation(mutation) {
+  changed = applyMutation(mutation);
+  const { seed, alarm, others } = await search(mutation, loadMutated, 1, Number(seeds));
+  if (alarm === null) return { passed: false, line: [`MISSED in ${seeds} seeds`, ...others].join('; ') };
+  const control = await search(mutation, loadOriginal, seed, seed);
+  const falseAlarm = control.alarm ?? control.others[0];
+  if (falseAlarm) return { passed: false, line: `an alarm is raised without the mutation: ${falseAlarm}` };
+  return { passed: true, line: `seed ${seed}: ${alarm}` };
+}
+
+for (const mutation of batch) console.log(JSON.stringify(await testMutation(mutation)));
+// The bundlers would keep the process alive.
+process.stdout.write('', () => process.exit());
