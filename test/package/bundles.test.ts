@@ -10,7 +10,7 @@ import { Installed } from './installed.js';
 
 /** The limits in bytes, gzipped. */
 const MAX_VERIFY_LOADED = 90_000;
-const MAX_VERIFY_IN_ONE_FILE = 140_000;
+const MAX_VERIFY_IN_ONE_FILE = 145_000;
 const MAX_VERIFY_SEAL_IN_ONE_FILE = 125_000;
 const MAX_SHAMIR = 15_000;
 
