@@ -32,6 +32,8 @@ const NODE_ATTACKS = {
   restart: '../node/restart-attacks.ts',
 };
 
+const { attackTitled } = await importTypeScript(join(import.meta.dirname, 'attacks/attack.ts'));
+
 /** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */
 const STALE_NAME = /ReferenceError|is not defined|is not a function/;
 
@@ -48,11 +50,7 @@ async function createRunner(mutation, load) {
   }
   if (campaign in SCRIPTED) {
     const [module, create] = SCRIPTED[campaign];
-    const attacks = await (await load(module))[create]();
-    const matches =
-      title in attacks ? [title] : Object.keys(attacks).filter((each) => each.startsWith(title));
-    if (matches.length !== 1) throw new Error(`${matches.length} attacks start with "${title}"`);
-    return attacks[matches[0]];
+    return attackTitled(await (await load(module))[create](), title);
   }
   return (await load('scenarios.ts')).createRunner(mutation);
 }

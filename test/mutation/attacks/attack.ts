@@ -11,3 +11,13 @@ export function once<T>(create: () => T): () => T {
   let value: T | undefined;
   return () => (value ??= create());
 }
+
+/**
+ * Returns the attack with this title, or else the one whose title begins so.
+ * @throws if there is not exactly one, because a mutation would otherwise run an attack that was added later
+ */
+export function attackTitled<T>(attacks: Readonly<Record<string, T>>, title: string): T {
+  const matches = title in attacks ? [title] : Object.keys(attacks).filter((each) => each.startsWith(title));
+  if (matches.length !== 1) throw new Error(`${matches.length} attacks start with "${title}"`);
+  return attacks[matches[0]!]!;
+}

@@ -184,7 +184,7 @@ export const oprfNode = [
     guarantee: 'an empty export erases all OPRF elements',
     edits: [{ file: 'node/oprf/element-file.ts', find: 'isUsual ? 3 : 6', replace: '3' }],
     campaign: 'oprf-node',
-    attack: 'the cache',
+    attack: 'the cache is bounded',
     alarm: /^waste:/,
   },
   {
@@ -199,7 +199,7 @@ export const oprfNode = [
       },
     ],
     campaign: 'oprf-node',
-    attack: 'the cache',
+    attack: 'the cache is bounded',
     alarm: /^memory:/,
   },
   {
@@ -214,7 +214,7 @@ export const oprfNode = [
       },
     ],
     campaign: 'oprf-node',
-    attack: 'the cache',
+    attack: 'the cache is bounded',
     alarm: /^memory:/,
   },
   {

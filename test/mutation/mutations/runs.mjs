@@ -67,7 +67,7 @@ export const runs = [
     guarantee: 'termination: a locked value is never sealed',
     edits: [{ file: 'protocol/runs.ts', find: 'this.#active.run === run || !isCommitted', replace: 'true' }],
     campaign: 'runs',
-    attack: 'a value is locked',
+    attack: 'a value is locked, and all banks restart',
     alarm: /^termination:/,
   },
   {
@@ -76,7 +76,7 @@ export const runs = [
     guarantee: 'termination: a locked value is never sealed',
     edits: [{ file: 'protocol/bank.ts', find: '[...this.committedRuns, ...loaded]', replace: 'loaded' }],
     campaign: 'runs',
-    attack: 'a value is locked',
+    attack: 'a value is locked, and all banks restart',
     alarm: /^termination:/,
   },
   {

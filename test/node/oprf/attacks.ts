@@ -13,6 +13,7 @@ import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js
 import { MAX_QUEUED_OPRF_MESSAGES, OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { attackTitled } from '../../mutation/attacks/attack.js';
 import { systemError } from '../storage/disk.js';
 import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
 
@@ -354,6 +355,5 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
   },
 };
 
-/** Runs the one whose name begins so. @throws its alarm */
-export const attack = (name: string): Promise<void> =>
-  Object.entries(ATTACKS).find(([title]) => title.startsWith(name))![1](new OprfHarness());
+/** Runs the attack whose title begins so. @throws its alarm */
+export const attack = (title: string): Promise<void> => attackTitled(ATTACKS, title)(new OprfHarness());
