@@ -38,6 +38,8 @@ it('a page verifies seals and receipts with concordat/verify, refuses forged one
 
   await expectJudged(await ordinaryCases());
   expect(gzippedSize(site, fetched)).toBeLessThanOrEqual(90_000);
+  const fullVerifier = expect.stringMatching(/^full-verifier/);
+  expect(fetched).not.toContainEqual(fullVerifier);
   await expectJudged(await onDemandCases());
-  expect(fetched.at(-1)).toMatch(/^full-verifier/);
+  expect(fetched).toContainEqual(fullVerifier);
 });

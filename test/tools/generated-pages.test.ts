@@ -27,7 +27,7 @@ describe('the command reference', () => {
     const page = await commandsPage();
     for (const text of [
       '2  bad usage or unreadable input',
-      '| `--banks <n>` | number of banks (default: 7) |',
+      '| `-n, --banks <n>` | number of banks (default: 7) |',
       '| the fields, key and rules of a record (required) |',
       'Triggers:',
       '`--max-breaks <N\\|P%>`',
