@@ -13,9 +13,12 @@ import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
 import { needsLog } from '../matching/period/machine.js';
+import { inspectNode } from '../node/jobs/inspect.js';
 import { createMatchingStore } from '../node/matching/store.js';
 import { expectCanSucceed, isMatching } from '../node/matching/terms.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
+import { readProgress } from '../node/reconciliation/result-writer.js';
+import { loadMachine, markReplicaNew } from '../node/replication/node-replication.js';
 import {
   address,
   CheckedFile,
@@ -28,7 +31,6 @@ import {
   storeFolder,
   strictSection,
 } from '../node/service/config.js';
-import { inspectNode } from '../node/service/inspect.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
@@ -38,8 +40,6 @@ import {
   nextConfiguration,
   reconfigurationFile,
 } from '../node/service/reconfiguration.js';
-import { loadMachine, markReplicaNew } from '../node/service/replication.js';
-import { readProgress } from '../node/service/result-writer.js';
 import type { NodeSetup } from '../node/service/types.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';

@@ -14,7 +14,6 @@
 
 export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
-export type { PeriodBreak, PeriodCalls, PeriodMatch, PeriodResult, PeriodRows } from './bank/period-types.js';
 export type {
   BankHandle,
   BankStatus,
@@ -40,6 +39,14 @@ export type {
   SignFunction,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
+export type {
+  PeriodBreak,
+  PeriodCalls,
+  PeriodMatch,
+  PeriodResult,
+  PeriodRows,
+} from './matching/period-types.js';
+export type { RecordsRequest } from './reconciliation/record-reader.js';
 export type { HostedDecision, VoteOptions } from './replication/decision-host.js';
 export { localTransport } from './replication/local-transports.js';
 export type { LinkSource, MemberOptions } from './replication/membership.js';
@@ -57,7 +64,6 @@ export {
 export type { BankError } from './service/bank-error.js';
 export type { ConfigProblem } from './service/config.js';
 export type { LogFields, Logger } from './service/logger.js';
-export type { RecordsRequest } from './service/record-reader.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
 export { openBaseStore, type StoredBases } from './storage/base-store.js';
 export type { LinkLimits } from './transport/limits.js';

@@ -10,13 +10,13 @@ import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
 import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
+import { ledgerOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import {
   genesisConfiguration,
   latestConfiguration,
   readManifestFile,
 } from '../../node/service/reconfiguration.js';
-import { ledgerOf } from '../../node/service/result-writer.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/terminal/layout.js';

@@ -6,6 +6,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { countRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
+import { latestListFile, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { readConfig } from '../../node/service/config.js';
 import {
   configurationAt,
@@ -13,7 +14,6 @@ import {
   latestConfiguration,
   readManifestFile,
 } from '../../node/service/reconfiguration.js';
-import { latestListFile, openResultFolder } from '../../node/service/stored-result.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';

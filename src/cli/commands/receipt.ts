@@ -6,7 +6,7 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
-import { LIST_FILE, openResultFolder } from '../../node/service/stored-result.js';
+import { LIST_FILE, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { openBaseStore, TEMPORARY } from '../../node/storage/base-store.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';

@@ -19,16 +19,16 @@ import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
-import { bankError } from '../service/bank-error.js';
-import { DIFFERENCES_FILE, readDifferences } from '../service/differences-file.js';
-import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
-import { expectSchema } from '../service/record-reader.js';
+import { DIFFERENCES_FILE, readDifferences } from '../reconciliation/differences-file.js';
+import { expectSchema } from '../reconciliation/record-reader.js';
 import {
   type ListFile,
   openResultFolder,
   type StoredResults,
   streamResultFolder,
-} from '../service/stored-result.js';
+} from '../reconciliation/stored-result.js';
+import { bankError } from '../service/bank-error.js';
+import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
 import type { NodeSetup } from '../service/types.js';
 import type { EpochResult } from './types.js';
 

@@ -9,13 +9,13 @@ import type { Schema } from '../../data/schema/schema-types.js';
 import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
 import type { TableChange } from '../feeds/program-feed.js';
+import type { PeriodCalls } from '../matching/period-types.js';
+import type { RecordsRequest } from '../reconciliation/record-reader.js';
 import type { DecisionsHandle } from '../replication/open-decisions.js';
 import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';
-import type { RecordsRequest } from '../service/record-reader.js';
 import type { TransportFactory } from '../transport/types.js';
 import type { BankConfig } from './bank-config.js';
-import type { PeriodCalls } from './period-types.js';
 
 /**
  * A bank's records as the `records` function of {@link openBank} returns them: rows of type `R`, or a dataset that

@@ -8,8 +8,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Book, readBook } from '../../sources/book.js';
 import { openSource } from '../../sources/open.js';
 import { inputError } from '../../system/errors.js';
+import { callRecords, type RecordsFunction, type RecordsRequest } from '../reconciliation/record-reader.js';
 import { type BadRowHandler, type ExportSettings, locateExport } from '../service/data-source.js';
-import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/record-reader.js';
 
 /** A bank's rows for a period, with the diagnostics from reading them. */
 export interface PeriodRows extends Pick<Book, 'balances' | 'notices'> {

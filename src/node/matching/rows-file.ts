@@ -15,8 +15,8 @@ import { MATCH_KINDS, type PairOutcome } from '../../matching/types.js';
 import { type PairedRows, pairedRows, passName } from '../../report/matching/party-period.js';
 import { inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
-import type { PeriodResult } from '../bank/period-types.js';
 import { parseJsonAs } from '../ledger/files.js';
+import type { PeriodResult } from './period-types.js';
 
 /** The name of the file. It holds sensitive values, and is never served over HTTP. */
 export const ROWS_FILE = 'rows.jsonl';

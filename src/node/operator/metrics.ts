@@ -2,9 +2,9 @@
 
 import type { OprfUsage } from '../../protocol/oprf/server.js';
 import { type Metric, prometheusText } from '../../replication/monitor/prometheus.js';
+import { PERIOD_PHASES } from '../matching/periods-panel.js';
 import { isMatching } from '../matching/terms.js';
 import { type Monitor, type NodeStatus, PHASES } from './monitor.js';
-import { PERIOD_PHASES } from './periods-panel.js';
 import type { PastEpoch } from './result-reader.js';
 
 type Value = number | boolean;

@@ -7,8 +7,8 @@ import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
 import type { FeedStatus } from '../feeds/feed.js';
 import type { PeriodSummary } from '../matching/period-folder.js';
-import type { OprfStatusTracker } from './oprf-status.js';
-import type { ReplicationAccess } from './replication-api.js';
+import type { OprfStatusTracker } from '../reconciliation/oprf-status.js';
+import type { ReplicationAccess } from '../replication/replication-api.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {

@@ -13,13 +13,13 @@ import { evidenceInWords, toleranceInWords } from '../../report/text/bank-words.
 import { byteSize, counted, duration, grouped, perPeriod } from '../../report/text/numbers.js';
 import { systemReason } from '../../system/errors.js';
 import type { Ledger } from '../ledger/ledger.js';
+import { currentPeriodSection, describePeriod, periodsTable } from '../matching/periods-panel.js';
 import { isMatching } from '../matching/terms.js';
+import { COUNTS_LOST_ADVICE, describeWait } from '../reconciliation/oprf-status.js';
 import { ledgerSection } from './breaks-panel.js';
 import { badge, fileButton, remark, table, time } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
 import { PHASES, type ProgressPhase } from './monitor.js';
-import { COUNTS_LOST_ADVICE, describeWait } from './oprf-status.js';
-import { currentPeriodSection, describePeriod, periodsTable } from './periods-panel.js';
 import { type PastEpoch, type ResultReader, ROW_FILES, type UnreadableEpoch } from './result-reader.js';
 
 /** A snapshot of the operator page. */

@@ -24,13 +24,16 @@ import { expectCanSucceed, isMatching } from '../matching/terms.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
+import { openConnectedBank, type ServedBank } from '../reconciliation/connected-bank.js';
+import { ResultWriter } from '../reconciliation/result-writer.js';
+import { Session, TICK_MS } from '../reconciliation/session.js';
+import { expectLogCanFollow } from '../replication/log-reconfiguration.js';
+import { startingConfiguration } from '../replication/node-replication.js';
 import { isMarkedDamaged } from '../storage/base-store.js';
 import { diskFailureOf } from '../storage/sqlite.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { readConfig, storeFolder } from './config.js';
-import { openConnectedBank, type ServedBank } from './connected-bank.js';
-import { expectLogCanFollow } from './log-reconfiguration.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
@@ -40,10 +43,7 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
-import { startingConfiguration } from './replication.js';
-import { ResultWriter } from './result-writer.js';
 import { cronSchedule, nextAttemptAt } from './schedule.js';
-import { Session, TICK_MS } from './session.js';
 import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
 /** The options for one run of a node, which are not part of `node.json`. */

@@ -5,16 +5,16 @@ import type { StateMachine } from '../../replication/operations/state-machine.js
 import type { Node } from '../host/node.js';
 import type { NodeOptions } from '../host/node-options.js';
 import type { Monitor } from '../operator/monitor.js';
-import type { ReplicationAccess } from '../operator/replication-api.js';
+import type { RecordsFunction } from '../reconciliation/record-reader.js';
+import type { ResultWriter } from '../reconciliation/result-writer.js';
+import type { RootSignatureCollector } from '../reconciliation/root-signature-collector.js';
+import type { LogReconfiguration } from '../replication/log-reconfiguration.js';
+import type { ReplicationAccess } from '../replication/replication-api.js';
 import type { Membership, PeerTransport, TransportFactory } from '../transport/types.js';
 import type { ConfigSource, NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
-import type { LogReconfiguration } from './log-reconfiguration.js';
 import type { NodeLog } from './logger.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
-import type { RecordsFunction } from './record-reader.js';
-import type { ResultWriter } from './result-writer.js';
-import type { RootSignatureCollector } from './root-signature-collector.js';
 
 /** The validated inputs with which a node starts. */
 export interface NodeSetup {

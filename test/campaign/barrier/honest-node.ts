@@ -1,7 +1,7 @@
 /** The simulated host of a real `StartBarrier`. It does what `Session` does, on a simulated disk and export. */
 
 import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
-import { MIN_READ_INTERVAL_MS } from '../../../src/node/service/session.js';
+import { MIN_READ_INTERVAL_MS } from '../../../src/node/reconciliation/session.js';
 import type { BarrierInput, BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier, TICK_TIMER } from '../../../src/protocol/barrier/start-barrier.js';
 import { type Instant, Schedule } from '../../../src/protocol/barrier/time.js';

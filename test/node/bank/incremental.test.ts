@@ -2,7 +2,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
-import { readListFile, StoredResults } from '../../../src/node/service/stored-result.js';
+import { readListFile, StoredResults } from '../../../src/node/reconciliation/stored-result.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';

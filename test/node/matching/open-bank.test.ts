@@ -1,8 +1,8 @@
 import { cpSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { verifyMatchReceipt, verifyPeriodSeal } from '../../../src/matching/index.js';
-import type { PeriodResult } from '../../../src/node/bank/period-types.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
+import type { PeriodResult } from '../../../src/node/matching/period-types.js';
 import { PeriodRequests } from '../../../src/node/matching/requests.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { until } from '../service/world.js';

@@ -2,7 +2,7 @@ import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
-import type { ReplicationAccess } from '../../../src/node/operator/replication-api.js';
+import type { ReplicationAccess } from '../../../src/node/replication/replication-api.js';
 import { genesisConfiguration, nextConfiguration } from '../../../src/node/service/reconfiguration.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { decodeFrame } from '../../../src/node/host/channels.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
-import { RootSignatureCollector } from '../../../src/node/service/root-signature-collector.js';
+import { RootSignatureCollector } from '../../../src/node/reconciliation/root-signature-collector.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { executorsOf } from '../../../src/protocol/seal/seal.js';

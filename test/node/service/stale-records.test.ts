@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { inspectNode } from '../../../src/node/service/inspect.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
 import { Bank } from '../../../src/protocol/bank.js';

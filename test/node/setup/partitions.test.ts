@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { inspectNode } from '../../../src/node/service/inspect.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
 import { build, concordat, concurrently, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';

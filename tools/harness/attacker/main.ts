@@ -3,8 +3,8 @@
 //
 //   node tools/run.mjs tools/harness/attacker/main.ts SETTINGS_AS_JSON
 import { writeFileSync } from 'node:fs';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { formatProblem } from '../../../src/node/service/config.js';
-import { inspectNode } from '../../../src/node/service/inspect.js';
 import { createTrackedAdversary } from '../../../test/campaign/epochs/tracking.js';
 import { type AttackPlan, AttackRun } from './attack-run.js';
 

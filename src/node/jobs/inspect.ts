@@ -21,10 +21,14 @@ import { readExport } from '../matching/book-reader.js';
 import { hasMatchingStore } from '../matching/store.js';
 import { expectCanSucceed, expectMatchingManifest, isMatching } from '../matching/terms.js';
 import { readToken } from '../operator/access.js';
-import { expectBaseStore } from '../storage/base-store.js';
-import { loadSqlite } from '../storage/sqlite.js';
-import type { LogState } from '../storage/store.js';
-import { basesPath } from '../storage/store.js';
+import { hasJoinedEpoch } from '../reconciliation/connected-bank.js';
+import { readProgress } from '../reconciliation/result-writer.js';
+import {
+  expectReplicaNotTruncated,
+  hasReplica,
+  loadMachine,
+  replicaFile,
+} from '../replication/node-replication.js';
 import {
   type ConfigProblem,
   type ConfigSource,
@@ -32,10 +36,9 @@ import {
   keystoreFile,
   readConfig,
   storeFolder,
-} from './config.js';
-import { hasJoinedEpoch } from './connected-bank.js';
-import { type BadRowHandler, readRecords } from './data-source.js';
-import { Keyring } from './keyring.js';
+} from '../service/config.js';
+import { type BadRowHandler, readRecords } from '../service/data-source.js';
+import { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
   epochsWith,
@@ -43,10 +46,12 @@ import {
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
-} from './reconfiguration.js';
-import { expectReplicaNotTruncated, hasReplica, loadMachine, replicaFile } from './replication.js';
-import { readProgress } from './result-writer.js';
-import type { NodeSetup } from './types.js';
+} from '../service/reconfiguration.js';
+import type { NodeSetup } from '../service/types.js';
+import { expectBaseStore } from '../storage/base-store.js';
+import { loadSqlite } from '../storage/sqlite.js';
+import type { LogState } from '../storage/store.js';
+import { basesPath } from '../storage/store.js';
 
 /** The options of {@link inspectNode}. */
 export interface InspectOptions {

@@ -4,13 +4,8 @@
  */
 
 import { decisionDocument } from '../../replication/decisions/document.js';
-import {
-  castVote,
-  decidedEarlier,
-  type ReplicationAccess,
-  runningReplica,
-} from '../operator/replication-api.js';
-import type { BankHandle } from './types.js';
+import type { BankHandle } from '../bank/types.js';
+import { castVote, decidedEarlier, type ReplicationAccess, runningReplica } from './replication-api.js';
 
 /**
  * Returns the `log` of a bank.

@@ -19,14 +19,14 @@ import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { replaceFile } from '../../system/output.js';
 import { lingerMs } from '../host/wait.js';
-import { describeWait, OprfStatusTracker } from '../operator/oprf-status.js';
-import { bankError } from './bank-error.js';
-import { errorFields } from './logger.js';
-import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from './reconfiguration.js';
+import { bankError } from '../service/bank-error.js';
+import { errorFields } from '../service/logger.js';
+import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from '../service/reconfiguration.js';
+import type { ConnectedBank, SessionDependencies } from '../service/types.js';
+import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochRun, RecordsFile, throwDamagedState } from './records-file.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
-import type { ConnectedBank, SessionDependencies } from './types.js';
 
 /** The interval between ticks when nothing wakes the service. */
 export const TICK_MS = 200;

@@ -7,10 +7,10 @@ import type { MatchingStatus } from '../../matching/period/types.js';
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
-import { readPeriodSummary } from '../matching/period-folder.js';
-import { badge, fileButton, type PageRow, remark, table, time } from './components.js';
-import type { NodeStatus } from './monitor.js';
-import type { ResultReader } from './result-reader.js';
+import { badge, fileButton, type PageRow, remark, table, time } from '../operator/components.js';
+import type { NodeStatus } from '../operator/monitor.js';
+import type { ResultReader } from '../operator/result-reader.js';
+import { readPeriodSummary } from './period-folder.js';
 
 /** The phases of a period, in order, with their meaning for the operator. */
 export const PERIOD_PHASES: Readonly<Record<MatchingStatus['phase'], string>> = {

@@ -16,20 +16,20 @@ import { NodePeriods } from '../matching/periods.js';
 import { createMatchingStore } from '../matching/store.js';
 import { isMatching } from '../matching/terms.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
+import { NodeReplication } from '../replication/node-replication.js';
+import type { NodeConfig } from '../service/config.js';
+import { hasLog, storeFolder } from '../service/config.js';
+import { errorFields } from '../service/logger.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { openForwarding } from '../service/reconfiguration.js';
+import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from '../service/types.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { tlsTransport } from '../transport/tls.js';
 import { LINK_REFUSALS, type LinkEvent, type PeerTransport } from '../transport/types.js';
-import type { NodeConfig } from './config.js';
-import { hasLog, storeFolder } from './config.js';
-import { errorFields } from './logger.js';
-import type { ConsortiumConfiguration } from './reconfiguration.js';
-import { openForwarding } from './reconfiguration.js';
 import { RecordsFile } from './records-file.js';
-import { NodeReplication } from './replication.js';
 import { readProgress } from './result-writer.js';
 import { RootSignatureCollector } from './root-signature-collector.js';
 import type { Session } from './session.js';
-import type { ConnectedBank, LinksFor, NodeSetup, SessionDependencies } from './types.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
 const MAX_LOGGED_FLAPS = 8;

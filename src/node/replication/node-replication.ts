@@ -19,19 +19,19 @@ import { inputError, systemReason } from '../../system/errors.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { SharedTransport } from '../host/channels.js';
-import type { NodeDecision, ReplicationAccess } from '../operator/replication-api.js';
-import { DecisionHost, readCertified } from '../replication/decision-host.js';
-import { ReplicaHost } from '../replication/replica-host.js';
+import { hasLog, storeFolder } from '../service/config.js';
+import { errorFields } from '../service/logger.js';
+import { type ConsortiumConfiguration, epochsWith } from '../service/reconfiguration.js';
+import type { LinksFor, NodeSetup, SessionDependencies } from '../service/types.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
 import type { LogError } from '../storage/log-error.js';
 import { diskFailureOf } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
 import type { PeerTransport } from '../transport/types.js';
-import { hasLog, storeFolder } from './config.js';
+import { DecisionHost, readCertified } from './decision-host.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
-import { errorFields } from './logger.js';
-import { type ConsortiumConfiguration, epochsWith } from './reconfiguration.js';
-import type { LinksFor, NodeSetup, SessionDependencies } from './types.js';
+import { ReplicaHost } from './replica-host.js';
+import type { NodeDecision, ReplicationAccess } from './replication-api.js';
 
 const REPLACE_STORE =
   'move the files replica.sqlite* out of the state folder, and start once with --log lost';

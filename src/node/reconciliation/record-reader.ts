@@ -13,9 +13,9 @@ import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
 import type { Feed, FeedStatus } from '../feeds/feed.js';
-import { bankError } from './bank-error.js';
-import type { NodeConfig } from './config.js';
-import { errorFields, type NodeLog } from './logger.js';
+import { bankError } from '../service/bank-error.js';
+import type { NodeConfig } from '../service/config.js';
+import { errorFields, type NodeLog } from '../service/logger.js';
 
 /**
  * The argument of the `records` function of {@link openBank}.

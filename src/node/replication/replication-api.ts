@@ -17,8 +17,8 @@ import { MAX_BATCH, type OperationInput } from '../../replication/operations/ope
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
-import type { DecisionHost, HostedDecision, VoteOptions } from '../replication/decision-host.js';
-import type { ReplicaHost } from '../replication/replica-host.js';
+import type { DecisionHost, HostedDecision, VoteOptions } from './decision-host.js';
+import type { ReplicaHost } from './replica-host.js';
 
 /** A decision, with the manifest under which its document verifies. */
 export interface NodeDecision {

@@ -15,10 +15,10 @@ import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
+import { bankError } from '../service/bank-error.js';
+import { storeFolder } from '../service/config.js';
 import { openBaseStore, type StoredBases } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
-import { bankError } from './bank-error.js';
-import { storeFolder } from './config.js';
 
 /** The name of the file in an epoch's folder. It is as confidential as the table, and never served over HTTP. */
 export const LIST_FILE = 'list.json';

@@ -15,15 +15,15 @@ import { membershipFault, unfitSuccessor } from '../../replication/host/reconfig
 import { paceOf, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import { shareTransport } from '../host/channels.js';
 import { lingerMs } from '../host/wait.js';
-import type { ReplicaHost } from '../replication/replica-host.js';
-import type { Membership, PeerTransport } from '../transport/types.js';
-import type { NodeConfig } from './config.js';
-import type { Keyring } from './keyring.js';
+import type { NodeConfig } from '../service/config.js';
+import type { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
   writeLogReconfiguration,
-} from './reconfiguration.js';
+} from '../service/reconfiguration.js';
+import type { Membership, PeerTransport } from '../transport/types.js';
+import type { ReplicaHost } from './replica-host.js';
 
 /** The parts of a node's setup that its log needs. */
 interface LogSetup {

@@ -13,11 +13,15 @@ import { type OutputFiles, replaceDirectory, replaceFile, temporaryBeside } from
 import { epochFolder, epochFolders } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
+import { type NodeConfig, storeFolder } from '../service/config.js';
+import {
+  type ConsortiumConfiguration,
+  configurationAt,
+  latestConfiguration,
+} from '../service/reconfiguration.js';
 import { removeBaseStore } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
-import { type NodeConfig, storeFolder } from './config.js';
 import { DIFFERENCES_FILE, differencesJsonl } from './differences-file.js';
-import { type ConsortiumConfiguration, configurationAt, latestConfiguration } from './reconfiguration.js';
 import {
   LIST_FILE,
   type ListFile,

@@ -15,11 +15,11 @@ import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../../report/matching/
 import { asInput, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
-import { readPeriodSummary } from '../matching/period-folder.js';
-import { readRows } from '../matching/rows-file.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/types.js';
+import { readPeriodSummary } from './period-folder.js';
 import type { PeriodResult } from './period-types.js';
+import { readRows } from './rows-file.js';
 
 /**
  * Returns the first period from `wanted` on or, for null, the oldest one. Returns null if there is none yet.
