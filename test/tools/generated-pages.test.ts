@@ -29,7 +29,7 @@ describe('the command reference', () => {
       '2  bad usage or unreadable input',
       '| `-n, --banks <n>` | number of banks (default: 7) |',
       '| the fields, key and rules of a record (required) |',
-      'Triggers:',
+      'which is encrypted and stays with the bank',
       '`--max-breaks <N\\|P%>`',
       '\\<id>.keystore.json',
     ])
