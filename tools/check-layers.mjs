@@ -17,13 +17,14 @@ const LAYERS = {
   protocol: ['crypto', 'data'],
   replication: ['crypto', 'data', 'protocol'],
   matching: ['crypto', 'data', 'protocol', 'replication'],
+  host: ['protocol'],
   system: ['crypto'],
   sources: ['crypto', 'data', 'system'],
   zk: ['crypto', 'data', 'protocol', 'system'],
   report: [...CORE, 'system', 'sources'],
   root: [...CORE, 'report'],
-  sim: [...CORE, 'report'],
-  node: [...CORE, 'system', 'sources', 'zk', 'report'],
+  sim: [...CORE, 'host', 'report'],
+  node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],
   cli: [...CORE, 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
 };
 const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);

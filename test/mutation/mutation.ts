@@ -68,6 +68,7 @@ export interface ScriptedCampaign {
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'
+    | 'pairs'
     | 'rejoining'
     | 'runs'
     | 'restart';

@@ -20,6 +20,7 @@ const SCRIPTED = {
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
+  pairs: ['attacks/pairs.ts', 'pairAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
 };

@@ -1,7 +1,7 @@
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
+import type { Clock } from '../../src/host/clock.js';
 import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
-import type { Clock } from '../../src/node/host/clock.js';
 import { Node, type NodeOptions } from '../../src/node/host/node.js';
 import type { Transport } from '../../src/node/host/transport.js';
 import type { FileSystem } from '../../src/node/storage/file-system.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { nodeClock } from '../../src/node/host/clock.js';
+import { nodeClock } from '../../src/host/clock.js';
 
 beforeEach(() => {
   vi.useFakeTimers();

@@ -16,7 +16,7 @@ import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { memoryBases } from '../../dist/data/base/base-store.js';
 import { claimsOf } from '../../dist/data/base/claims.js';
-import { nodeClock } from '../../dist/node/host/clock.js';
+import { nodeClock } from '../../dist/host/clock.js';
 import { OprfHost } from '../../dist/node/oprf/host.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';

@@ -3,11 +3,11 @@ import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
+import type { Clock } from '../../host/clock.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { StoreOptions } from '../storage/store.js';
-import type { Clock } from './clock.js';
 import { nodeError } from './node-error.js';
 import type { Transport } from './transport.js';
 

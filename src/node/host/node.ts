@@ -1,11 +1,9 @@
 /**
- * Hosts the protocol core in a real process. The core is a pure state machine; this folder feeds it messages
- * and timers, makes each step durable before performing its effects, and runs slow work (results, proofs,
- * reads of history) in the background.
+ * Runs the reconciliation protocol in a real process. The core is a pure state machine, which a `Host` drives. This
+ * folder gives it its store, its callers and its slow work: results, proofs and reads of history.
  */
 
 import { randomBytes } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/load.js';
 import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
@@ -13,24 +11,25 @@ import type { Claims } from '../../data/base/claims.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { type Clock, nodeClock } from '../../host/clock.js';
+import { Host, messageInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Evidence } from '../../protocol/evidence/format.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
-import type { Effects, Output, SealedOutput } from '../../protocol/wire/effects.js';
+import type { Effects, Input, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
 import type { StoredBases } from '../storage/base-store.js';
 import { asClaims } from '../storage/claims-segments.js';
-import { DurableEffects } from '../storage/durable-effects.js';
 import { BankStore, openBankBases } from '../storage/store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
-import { type Clock, nodeClock, Timers } from './clock.js';
 import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
-import { Inbox, type QueuedInput } from './inbox.js';
 import { nodeError, skippedError } from './node-error.js';
 import { emitOutput, type NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
@@ -57,6 +56,24 @@ interface PendingSignature {
   readonly reject: (error: unknown) => void;
 }
 
+/** An input of the bank, or one that the node handles on the bank's behalf. */
+type NodeInput =
+  | Input
+  /** Causes a batch, in which a pending call of `Node.reconcile` can advance. */
+  | { readonly type: 'wake' }
+  | { readonly type: 'sign-successor'; readonly successor: Manifest; readonly pending: PendingSignature };
+
+/** Puts a step's messages on their channel. A broadcast names the same bytes for every receiver, and is copied once. */
+function framed(effects: Effects): Effects {
+  const frames = new Map<Uint8Array, Uint8Array>();
+  const send = effects.send.map(({ to, bytes }) => {
+    const frame = frames.get(bytes) ?? encodeFrame('epochs', bytes);
+    frames.set(bytes, frame);
+    return { to, bytes: frame };
+  });
+  return { ...effects, send };
+}
+
 /** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
 const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
   claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims };
@@ -68,21 +85,21 @@ const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
  * that failure.
  */
 export class Node {
-  readonly #inbox: Inbox;
+  readonly #host: Host<NodeInput, Effects>;
+  readonly #receiveMessage: Receiver;
   readonly #historyRequests = new HistoryRequestQueue();
-  readonly #timers: Timers;
-  readonly #tasks = new Set<Promise<void>>();
   readonly #reconfigurations = new Set<PendingSignature>();
   readonly #clock: Clock;
   readonly #proofs: ProofRunner;
   #oprf: OprfHost | null = null;
   /** The pending calls of `reconcile`. At most one has started, and at most one waits to move its epoch. */
   #calls: PendingEpoch[] = [];
-  #working: Promise<void> | null = null;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
   /** The call whose claims are prepared, held until this bank may start it. */
   #ready: PendingEpoch | null = null;
+  /** The call whose records the last write has stored. The next batch begins by starting it. */
+  #stored: { readonly call: PendingEpoch; readonly claims: Claims } | null = null;
 
   private constructor(
     private readonly options: NodeOptions,
@@ -90,12 +107,19 @@ export class Node {
     private readonly storedBases: StoredBases,
     private readonly core: Bank,
   ) {
-    this.#inbox = new Inbox(options.manifest.size);
     this.#clock = options.clock ?? nodeClock;
-    this.#timers = new Timers(this.#clock);
-    this.#proofs = new ProofRunner(options, (result) =>
-      result.type === 'refused' ? emitOutput(this.options, result) : this.#enqueue({ input: result }),
+    this.#host = new Host<NodeInput, Effects>(
+      {
+        step: (inputs) =>
+          [...this.#startStored(), ...inputs.flatMap((input) => this.#step(input))].map(framed),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: (failure) => this.#stop(failure),
+      },
+      realEnvironment((to, frame) => options.transport.send(to, frame), this.#clock),
     );
+    this.#receiveMessage = this.#host.connect(options.manifest.size, messageInput);
+    this.#proofs = new ProofRunner(options, (refusal) => emitOutput(options, refusal));
   }
 
   /**
@@ -128,7 +152,7 @@ export class Node {
         await oprf.open();
       }
       await options.transport.start((from, bytes) => node.#receive(from, bytes));
-      node.#enqueue({ input: { type: 'catch-up' } });
+      node.#host.add({ type: 'catch-up' });
       return node;
     } catch (error) {
       bases?.close();
@@ -187,8 +211,8 @@ export class Node {
 
   /** Waits until every input received so far has been handled and is durable. */
   async settled(): Promise<void> {
-    while (this.#working || this.#tasks.size > 0 || this.#oprf?.tracker.tasks.size)
-      await Promise.all([this.#working, ...this.#tasks, this.#oprf?.tracker.settled()]);
+    while (!this.#host.isIdle || this.#oprf?.isIdle === false)
+      await Promise.all([this.#host.settled(), this.#oprf?.settled()]);
   }
 
   /**
@@ -254,7 +278,7 @@ export class Node {
     try {
       if (this.#oprf) await this.#oprf.prepare(call.claims);
       if (this.#calls.at(-1) === call) this.#ready = call;
-      this.#wake();
+      this.#host.add({ type: 'wake' });
     } catch (error) {
       this.#cancel(call);
       call.reject(error);
@@ -291,11 +315,7 @@ export class Node {
     return new Promise((resolve, reject) => {
       const pending = { epoch, resolve, reject };
       this.#reconfigurations.add(pending);
-      const onRefused = (error: unknown): void => {
-        this.#reconfigurations.delete(pending);
-        reject(error);
-      };
-      this.#enqueue({ input: { type: 'reconfigure', epoch, successor }, onRefused });
+      this.#host.add({ type: 'sign-successor', successor, pending });
     });
   }
 
@@ -305,17 +325,17 @@ export class Node {
    * {@link Node.reconcile} stays pending until the epoch is sealed or a call for a later run replaces it.
    */
   withdraw(epoch: number, run: number): void {
-    this.#enqueue({ input: { type: 'withdraw', epoch, run } });
+    this.#host.add({ type: 'withdraw', epoch, run });
   }
 
   /** Deletes the bases that were stored before the one with this root, once no other bank is fetching one. */
   pruneBases(before: Uint8Array): void {
-    this.#enqueue({ input: { type: 'prune-bases', before } });
+    this.#host.add({ type: 'prune-bases', before });
   }
 
   /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
   catchUp(): void {
-    this.#enqueue({ input: { type: 'catch-up' } });
+    this.#host.add({ type: 'catch-up' });
   }
 
   /**
@@ -357,71 +377,65 @@ export class Node {
       const { channel, message } = decodeFrame(bytes);
       if (channel === 'oprf' && this.#oprf) this.#oprf.receive(from, message);
       else if (channel !== 'epochs') emitOutput(this.options, channelRefusal(from, channel));
-      else if (this.#inbox.receive(from, message) === 'full')
+      else if (this.#receiveMessage(from, message) === 'full')
         emitOutput(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
     } catch (error) {
       this.#stop(error);
     }
-    this.#wake();
   }
 
-  #enqueue(queued: QueuedInput): void {
-    if (this.#failure) return;
-    this.#inbox.add(queued);
-    this.#wake();
+  #step(input: NodeInput): Effects[] {
+    if (input.type === 'wake') return [];
+    if (input.type === 'sign-successor') return this.#signSuccessor(input.successor, input.pending);
+    if ('request' in input) this.#historyRequests.answered();
+    return [this.core.step(input)];
+  }
+
+  /** Asks the bank for its signature. A refusal concerns only the caller, but a failed token stops the node. */
+  #signSuccessor(successor: Manifest, pending: PendingSignature): Effects[] {
+    try {
+      return [this.core.step({ type: 'reconfigure', epoch: pending.epoch, successor })];
+    } catch (error) {
+      if (error instanceof DeviceError) throw error;
+      this.#reconfigurations.delete(pending);
+      pending.reject(error);
+      return [];
+    }
   }
 
   /**
-   * Starts the step loop unless it is running. With a single loop, effects happen in the order of their
-   * steps.
+   * Makes the steps durable. Seals are written first, because a log ahead of the history would leave the bank
+   * unable to prove its chain.
    */
-  #wake(): void {
-    if (this.#working || this.#failure) return;
-    this.#working = this.#loop().finally(() => {
-      this.#working = null;
-      if (this.#busy) this.#wake();
-    });
-  }
-
-  get #busy(): boolean {
-    return !this.#failure && (!this.#inbox.isEmpty || this.#startable);
-  }
-
-  get #startable(): boolean {
-    return this.#ready !== null && !this.core.hasAmnesia;
-  }
-
-  async #loop(): Promise<void> {
-    try {
-      // Lets inputs that arrive in the same tick share one write.
-      await Promise.resolve();
-      while (this.#busy) {
-        const batch = this.#inbox.take();
-        const steps = batch.flatMap((queued) => this.#step(queued));
-        const call = this.#startable ? this.#ready : null;
-        const claims = call && (this.#oprf ? await this.#oprf.withOutputs(call.claims) : call.claims);
-        if (claims) await this.#storeRun(call, claims);
-        if (claims && call === this.#ready) steps.push(...this.#start(call, claims));
-        if (this.#oprf) await this.#oprf.recordProgress();
-        this.#perform(await DurableEffects.persist(this.store, this.core, steps));
-        if (batch.some(({ input }) => 'request' in input)) this.#historyRequests.answered();
-        this.#answerHistoryRequest();
-        // A step that persists nothing never yields, so a stream of messages would starve timers and links.
-        if (this.#busy) await setImmediate();
-      }
-    } catch (error) {
-      this.#stop(error);
+  async #write(steps: readonly Effects[]): Promise<void> {
+    const { store, core } = this;
+    if (this.#oprf) await this.#oprf.recordProgress();
+    for (const event of steps.flatMap((step) => step.output)) {
+      if (event.type === 'sealed') await store.appendSeal(event);
+      if (event.type === 'skipped') await store.skip(event.chain.epoch);
     }
+    const entries = steps.flatMap((step) => step.persist);
+    if (core.chain.epoch > store.chain.epoch) await store.advance(core.chain, entries);
+    else await store.append(entries);
+    if (this.#ready && !core.hasAmnesia) await this.#storeCall(this.#ready);
   }
 
-  #step({ input, onRefused }: QueuedInput): Effects[] {
-    try {
-      return [this.core.step(input)];
-    } catch (error) {
-      if (!onRefused || error instanceof DeviceError) throw error;
-      onRefused(error);
-      return [];
-    }
+  /**
+   * Stores a call's records for the next batch to start with. It is part of a write, because a step between
+   * storing and starting could change the epoch, or the runs that the bank still needs.
+   */
+  async #storeCall(call: PendingEpoch): Promise<void> {
+    const claims = this.#oprf ? await this.#oprf.withOutputs(call.claims) : call.claims;
+    await this.#storeRun(call, claims);
+    this.#stored = { call, claims };
+    this.#host.add({ type: 'wake' });
+  }
+
+  /** Starts the call whose records are stored, unless it has ended or was replaced meanwhile. */
+  #startStored(): Effects[] {
+    const stored = this.#stored;
+    this.#stored = null;
+    return stored?.call === this.#ready ? this.#start(stored.call, stored.claims) : [];
   }
 
   /** Whether the started epoch has just been sealed. A call that was to move it resolves with that seal. */
@@ -437,13 +451,11 @@ export class Node {
     await this.store.runs.store(next.epoch, run, claims, neededRuns);
   }
 
-  async #loadRun(epoch: number, run: number): Promise<void> {
+  async #loadRun(epoch: number, run: number): Promise<Input> {
     const claims = await this.store.runs.load(epoch, run, this.bases);
     if (!claims)
       emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
-    this.#enqueue({
-      input: { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) },
-    });
+    return { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) };
   }
 
   /**
@@ -469,32 +481,26 @@ export class Node {
     }
   }
 
-  #perform({ send, timers, output }: DurableEffects): void {
-    if (this.#failure) return;
-    const { transport } = this.options;
-    // A broadcast names the same bytes for every receiver, and is copied only once.
-    const frames = new Map<Uint8Array, Uint8Array>();
-    for (const { to, bytes } of send) {
-      const frame = frames.get(bytes) ?? encodeFrame('epochs', bytes);
-      frames.set(bytes, frame);
-      transport.send(to, frame);
-    }
-    for (const { id, after } of timers)
-      this.#timers.set(id, after, () => this.#enqueue({ input: { type: 'timer', id } }));
+  #report({ output }: Effects): void {
     for (const event of output) this.#onOutput(event);
+    const request = this.#historyRequests.next();
+    if (request) this.#host.track(readHistoryResponse(this.store, request));
   }
 
   #onOutput(event: Output): void {
     const work = this.#proofs.onOutput(event);
-    if (work) this.#inBackground(work);
+    if (work) this.#host.track(work);
     // A proof request contains secret witnesses, which a listener might log.
     if (event.type === 'prove') return;
-    if (event.type === 'reconcile') this.#inBackground(this.#reconcile(event.epoch, event.request));
-    if (event.type === 'records-request') this.#inBackground(this.#loadRun(event.epoch, event.run));
+    if (event.type === 'reconcile') this.#host.track(this.#reconcile(event.epoch, event.request));
+    if (event.type === 'records-request') this.#host.track(this.#loadRun(event.epoch, event.run));
     if (event.type === 'history-request') this.#historyRequests.add(event.request);
     // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
     // other banks have replied.
-    if (event.type === 'amnesia') this.#ready ??= this.#started ?? null;
+    if (event.type === 'amnesia') {
+      this.#ready ??= this.#started ?? null;
+      this.#host.add({ type: 'wake' });
+    }
     emitOutput(this.options, event);
     if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
     if (event.type === 'reconfiguration-signed')
@@ -514,38 +520,25 @@ export class Node {
     return this.#calls.splice(0);
   }
 
-  /** Runs a task concurrently with the steps. Its failure stops the node. */
-  #inBackground(task: Promise<void>): void {
-    const done = task.catch((error) => this.#stop(error)).finally(() => this.#tasks.delete(done));
-    this.#tasks.add(done);
-  }
-
-  async #reconcile(epoch: number, request: ReconcileRequest): Promise<void> {
+  async #reconcile(epoch: number, request: ReconcileRequest): Promise<Input | null> {
     try {
       const compute = this.options.reconcile ?? reconcileOutcome;
-      this.#enqueue({ input: { type: 'reconciled', epoch, outcome: await compute(request) } });
+      return { type: 'reconciled', epoch, outcome: await compute(request) };
     } catch (cause) {
       const text = `the result of epoch ${epoch} was not computed: ${String(cause)}`;
       for (const { reject } of this.#takeCalls())
         reject(nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause));
+      return null;
     }
-  }
-
-  /** Starts answering the next history request, unless one is being answered. */
-  #answerHistoryRequest(): void {
-    const request = this.#failure ? null : this.#historyRequests.next();
-    if (request)
-      this.#inBackground(readHistoryResponse(this.store, request).then((input) => this.#enqueue({ input })));
   }
 
   /** Stops the node for good, and rejects all pending calls. */
   #stop(failure: unknown): void {
     if (this.#failure) return;
     this.#failure = failure;
-    this.#inbox.clear();
+    this.#host.stop(failure);
     this.#proofs.close();
     this.#oprf?.stop(failure);
-    this.#timers.clear();
     for (const { reject } of this.#reconfigurations) reject(failure);
     this.#reconfigurations.clear();
     for (const { reject } of this.#takeCalls()) reject(failure);

@@ -37,27 +37,25 @@ export class ProofRunner {
   #generation = 0;
   #closed = false;
 
-  /** @param onResult receives the answer to a request, or a `refused` output if the work failed */
+  /** @param onRefused receives a `refused` output if the work fails */
   constructor(
     private readonly options: NodeOptions,
-    private readonly onResult: (result: ProofAnswer | Extract<Output, { type: 'refused' }>) => void,
+    private readonly onRefused: (output: Extract<Output, { type: 'refused' }>) => void,
   ) {}
 
   /**
-   * Observes an output of the bank, and returns the work that it starts, if any. The promise rejects only if
-   * `onResult` throws.
+   * Observes an output of the bank, and returns the work that it starts, if any. Work that fails or is abandoned
+   * resolves with null. It rejects only if `onRefused` throws.
    */
-  onOutput(output: Output): Promise<void> | null {
+  onOutput(output: Output): Promise<ProofAnswer | null> | null {
     if (output.type === 'view' || output.type === 'agreed') this.#generation++;
     if (output.type !== 'prove' && output.type !== 'verify') return null;
     const { manifest, bank } = this.options;
-    return this.#answer(output).then(
-      (answer) => void (answer && this.onResult(answer)),
-      (error) => {
-        const code = isConcordatError(error) ? error.code : 'NODE_PROVING_FAILED';
-        this.onResult({ type: 'refused', from: manifest.indexOf(bank), code });
-      },
-    );
+    return this.#answer(output).catch((error) => {
+      const code = isConcordatError(error) ? error.code : 'NODE_PROVING_FAILED';
+      this.onRefused({ type: 'refused', from: manifest.indexOf(bank), code });
+      return null;
+    });
   }
 
   /** Prevents further batches from starting. */

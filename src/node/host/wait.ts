@@ -1,6 +1,6 @@
+import type { Clock } from '../../host/clock.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
-import type { Clock } from './clock.js';
 import { nodeError } from './node-error.js';
 
 /** The options of `Node.reconcile`. Without `signal` and `timeoutMs`, the call waits indefinitely. */

@@ -1,7 +1,9 @@
 /** Connects a `MatchingBank` to a node's store, links, timers and replica. */
 
-import { setImmediate } from 'node:timers/promises';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { Host, messageInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import { MatchingBank } from '../../matching/bank.js';
 import type {
   MatchingBankOptions,
@@ -11,8 +13,6 @@ import type {
   MatchingStatus,
 } from '../../matching/period/types.js';
 import type { OperationInput } from '../../replication/operations/operation.js';
-import { nodeClock, Timers } from '../host/clock.js';
-import { Inbox } from '../host/inbox.js';
 import type { ReplicaHost } from '../replication/replica-host.js';
 import type { MatchingStore } from './store.js';
 
@@ -28,17 +28,17 @@ export interface MatchingHostOptions extends Omit<MatchingBankOptions, 'log'> {
   onFailure(failure: unknown): void;
 }
 
+/** An input of the bank, or the end of the pause after the log has refused an operation. */
+type Input = MatchingInput | { readonly type: 'resubmit'; readonly operation: OperationInput };
+
 /** Runs a `MatchingBank`. Inputs that wait together become durable in one write, before anything is sent. */
 export class MatchingHost {
   /** The bank's position after the last batch of inputs that is durable. */
   status: MatchingStatus;
   readonly #bank: MatchingBank;
-  readonly #inbox: Inbox<MatchingInput>;
-  readonly #timers = new Timers(nodeClock);
+  readonly #host: Host<Input, MatchingEffects>;
+  readonly #receive: Receiver;
   readonly #options: Omit<MatchingHostOptions, 'records'>;
-  #running: Promise<void> | null = null;
-  #onBatch = (): void => {};
-  #isClosed = false;
   #retries = 0;
 
   /** @throws `PeriodError` */
@@ -46,79 +46,67 @@ export class MatchingHost {
     const { manifest, replica } = options;
     this.#options = options;
     this.#bank = new MatchingBank({ ...options, records, log: replica?.state ?? null });
-    this.#inbox = new Inbox(manifest.size);
+    this.#host = new Host<Input, MatchingEffects>(
+      {
+        step: (inputs) => inputs.map((input) => this.#step(input)),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: (failure) => options.onFailure(failure),
+      },
+      realEnvironment(options.send),
+    );
+    this.#receive = this.#host.connect(manifest.size, messageInput);
     this.status = this.#bank.status;
   }
 
   /** Starts the bank, and waits until that step is carried out or has failed. */
   start(): Promise<void> {
-    this.add({ type: 'start' });
-    return new Promise((resolve) => {
-      this.#onBatch = resolve;
-    });
+    // A failure goes to `onFailure`.
+    return this.#host.call({ type: 'start' }).catch(() => {});
   }
 
   /** Queues a local input. */
   add(input: MatchingInput): void {
-    this.#inbox.add({ input });
-    this.#wake();
+    this.#host.add(input);
   }
 
   /** Queues a peer's message, unless too many of that peer wait. The protocol repeats what is lost. */
   receive(from: number, bytes: Uint8Array): void {
-    this.#inbox.receive(from, bytes);
-    this.#wake();
+    this.#receive(from, bytes);
   }
 
   /** Stops after the write that is under way. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#running;
-    this.#timers.clear();
+  close(): Promise<void> {
+    this.#host.stop();
+    return this.#host.settled();
   }
 
-  #wake(): void {
-    if (!this.#isClosed) this.#running ??= this.#run();
+  #step(input: Input): MatchingEffects {
+    if (input.type !== 'resubmit') return this.#bank.step(input);
+    return { persist: [], supersedes: false, send: [], timers: [], output: [], submit: [input.operation] };
   }
 
-  async #run(): Promise<void> {
-    try {
-      await setImmediate();
-      while (!this.#isClosed && !this.#inbox.isEmpty) {
-        await this.#carryOut(this.#inbox.take().map(({ input }) => this.#bank.step(input)));
-        this.#onBatch();
-        // Links and timers get their turn, however fast a peer sends.
-        await setImmediate();
-      }
-    } catch (failure) {
-      this.#isClosed = true;
-      this.#options.onFailure(failure);
-      this.#onBatch();
-    }
-    this.#running = null;
-  }
-
-  async #carryOut(steps: readonly MatchingEffects[]): Promise<void> {
-    const { store, send, onOutput } = this.#options;
+  async #write(steps: readonly MatchingEffects[]): Promise<void> {
     const superseding = steps.findLastIndex(({ supersedes }) => supersedes);
     const records = steps.slice(Math.max(0, superseding)).flatMap(({ persist }) => persist);
-    await store.persist(records, superseding >= 0);
+    await this.#options.store.persist(records, superseding >= 0);
     this.status = this.#bank.status;
-    for (const step of steps) {
-      for (const { to, bytes } of step.send) send(to, bytes);
-      for (const { id, after } of step.timers)
-        this.#timers.set(id, after, () => this.add({ type: 'timer', id }));
-      for (const operation of step.submit) this.#submit(operation);
-      for (const output of step.output) onOutput(output);
-    }
+  }
+
+  #report({ submit, output }: MatchingEffects): void {
+    for (const operation of submit) this.#submit(operation);
+    for (const event of output) this.#options.onOutput(event);
   }
 
   /** Submits an operation. If the replica stops, the bank submits it again after the restart. */
   #submit(operation: OperationInput): void {
     const { replica, manifest } = this.#options;
     replica!.submit([operation]).catch((error) => {
-      if (this.#isClosed || !isConcordatError(error, 'SUBMISSION_REFUSED')) return;
-      this.#timers.set(`submit ${this.#retries++}`, manifest.parameters.delta, () => this.#submit(operation));
+      if (!isConcordatError(error, 'SUBMISSION_REFUSED')) return;
+      this.#host.setTimer(`submit ${this.#retries++}`, manifest.parameters.delta, {
+        type: 'resubmit',
+        operation,
+      });
     });
   }
 }

@@ -1,10 +1,12 @@
 import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
-import type { OprfEffect } from '../../protocol/oprf/effects.js';
+import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import type { OprfHostContext, TaskTracker } from './context.js';
+import { OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
 
@@ -39,33 +41,63 @@ interface ClientTask {
   reported?: number | null | undefined;
 }
 
+type ClientInput =
+  | MessageInput
+  /** A job has ended. */
+  | { readonly type: 'finished'; readonly id: number; readonly result: OprfJobResult }
+  /** Runs an action of a caller or a timer in its turn among the steps. */
+  | { readonly type: 'action'; readonly act: () => OprfEffect[] }
+  /** Uses the file of elements while no step does. */
+  | { readonly type: 'file'; readonly use: (file: OprfElementFile) => Promise<unknown> };
+
+/** One input with its effects. */
+interface ClientStep extends HostedStep {
+  readonly input: ClientInput | TimerInput;
+  readonly effects: readonly OprfEffect[];
+}
+
+/** The id of the timer after which requests are repeated. */
+const TICK_TIMER = 'tick';
+
 /** Runs a bank's `OprfClient`: drives its timers and jobs, and stores the elements that it obtains. */
 export class OprfClientHost {
+  readonly host: Host<ClientInput, ClientStep>;
+  readonly receive: Receiver;
   readonly file: OprfElementFile;
   readonly #client: OprfClient;
-  readonly #serialized: ReturnType<TaskTracker['serializer']>;
   readonly #patienceMs: number;
-  /** The servers with an outstanding reply, each with the function that cancels its timeout. */
-  readonly #awaited = new Map<number, () => void>();
+  /** The servers with an outstanding reply. Each has a timer. */
+  readonly #awaited = new Set<number>();
   /** Wakes each request for a transcript that waits for the current task to end. */
   readonly #waiting: (() => void)[] = [];
   #task: ClientTask | null = null;
   #jobs = 0;
-  #cancelTick = (): void => {};
+  /** The number of requests for a transcript so far, which names their timers. */
+  #transcripts = 0;
 
   constructor(private readonly context: OprfHostContext) {
-    const { party, options, tracker } = context;
+    const { party, options } = context;
     this.file = new OprfElementFile(context);
     this.#client = new OprfClient({ ...party, now: context.now() });
-    this.#serialized = tracker.serializer();
+    this.host = new Host<ClientInput, ClientStep>(
+      {
+        limits: OPRF_INBOX_LIMITS,
+        step: (inputs) => inputs.map((input) => this.#step(input)),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: context.fail,
+      },
+      context.createEnvironment(),
+    );
+    this.receive = this.host.connect(party.manifest.size, messageInput);
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
 
   /** Obtains the evaluations that a bank's claims lack, superseding the current task. */
   async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
     const dataset = claims.records;
-    // Calls are serialized, so the task begins after this. A failure stops the node, which rejects the task.
-    void this.withFile((file) => file.recall(claims)).catch(() => {});
+    // Inputs keep their order, so the task begins after this. A failure stops the node, which rejects the task.
+    this.host.add({ type: 'file', use: (file) => file.recall(claims) });
     const { end, obtained } = await this.#begin(dataset, (task) => {
       const { digests, total } = this.file.cache.missing(dataset);
       task.total = total;
@@ -82,9 +114,11 @@ export class OprfClientHost {
    */
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
     let isOverdue = false;
-    const cancelTimer = this.context.after(this.#patienceMs, () => {
+    const timer = `transcript/${this.#transcripts++}`;
+    this.#after(timer, this.#patienceMs, () => {
       isOverdue = true;
       this.#wakeWaiting();
+      return [];
     });
     try {
       while (!isOverdue) {
@@ -100,25 +134,24 @@ export class OprfClientHost {
         'other requests of this bank are still in progress; try again later',
       );
     } finally {
-      cancelTimer();
+      this.host.setTimer(timer, null);
     }
   }
 
-  withFile<T>(use: (file: OprfElementFile) => Promise<T>): Promise<T> {
-    return this.#serialized(() => use(this.file));
-  }
-
-  receive(from: number, message: Uint8Array): Promise<void> {
-    return this.#step(() => {
-      const effects = this.#client.receive(from, message);
-      if (effects[0]?.type !== 'dropped') this.#clearSuspicion(from);
-      return effects;
+  /** Uses the file of elements between two steps. A failure stops the node. */
+  async withFile<T>(use: (file: OprfElementFile) => Promise<T>): Promise<T> {
+    let result!: T;
+    await this.host.call({
+      type: 'file',
+      use: async (file) => {
+        result = await use(file);
+      },
     });
+    return result;
   }
 
   stop(failure: unknown): void {
-    this.#cancelTick();
-    for (const cancel of this.#awaited.values()) cancel();
+    this.host.stop(failure);
     this.#task?.reject(failure);
     this.#task = null;
     this.#wakeWaiting();
@@ -130,7 +163,7 @@ export class OprfClientHost {
 
   #begin(dataset: Dataset | null, ask: (task: ClientTask) => OprfEffect[]) {
     return new Promise<Parameters<ClientTask['resolve']>[0]>((resolve, reject) => {
-      this.#step(() => {
+      const act = (): OprfEffect[] => {
         if (this.#task && !dataset) {
           resolve({ end: 'superseded', obtained: 0, transcript: null });
           return [];
@@ -148,14 +181,15 @@ export class OprfClientHost {
         };
         this.#scheduleTick(this.#task);
         return ask(this.#task);
-      }).catch(reject);
+      };
+      this.host.call({ type: 'action', act }).catch(reject);
     });
   }
 
   #end(end: TaskEnd): void {
     if (!this.#task) return;
     const { obtained, transcript, resolve } = this.#task;
-    this.#cancelTick();
+    this.host.setTimer(TICK_TIMER, null);
     this.#client.cancel();
     resolve({ end, obtained, transcript });
     this.#task = null;
@@ -184,22 +218,69 @@ export class OprfClientHost {
       this.#scheduleTick(task);
       return this.#jobs === 0 ? this.#client.tick() : [];
     };
-    this.#cancelTick();
-    this.#cancelTick = this.context.after(pause, () => void this.#step(tick));
+    this.#after(TICK_TIMER, pause, tick);
   }
 
-  #step(act: () => OprfEffect[]): Promise<void> {
-    return this.#serialized(async () => {
-      this.#client.advance(this.context.now());
-      for (const effect of act()) await this.#perform(effect);
-      const task = this.#task;
-      if (!task) return;
-      const { status } = this.#client;
-      if (status.state === 'done') return this.#end('done');
-      if (status.state === 'asking' && task.refusedMs < this.#patienceMs) return;
-      if (task.dataset) this.#reportWait(task, status);
-      else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
-    });
+  #after(timer: string, milliseconds: number, act: () => OprfEffect[]): void {
+    this.host.setTimer(timer, milliseconds, { type: 'action', act });
+  }
+
+  #step(input: ClientInput | TimerInput): ClientStep {
+    this.#client.advance(this.context.now());
+    const effects = this.#handle(input);
+    return { input, effects, send: effects.filter((effect) => effect.type === 'send'), timers: [] };
+  }
+
+  #handle(input: ClientInput | TimerInput): readonly OprfEffect[] {
+    switch (input.type) {
+      case 'message': {
+        const effects = this.#client.receive(input.from, input.bytes);
+        if (effects[0]?.type !== 'dropped') this.#clearSuspicion(input.from);
+        return effects;
+      }
+      case 'finished':
+        this.#jobs--;
+        return this.#client.finish(input.id, input.result);
+      case 'action':
+        return input.act();
+      default:
+        return [];
+    }
+  }
+
+  async #write(steps: readonly ClientStep[]): Promise<void> {
+    for (const { input, effects } of steps) {
+      if (input.type === 'file') await input.use(this.file);
+      for (const effect of effects) {
+        if (effect.type === 'begun') await this.file.record(effect);
+        if (effect.type === 'outputs') await this.#storeOutputs(effect);
+      }
+    }
+  }
+
+  async #storeOutputs(effect: Extract<OprfEffect, { type: 'outputs' }>): Promise<void> {
+    const task = this.#task;
+    if (!task?.dataset) return;
+    const elements = split32(effect.elements);
+    const outputs = split32(effect.outputs);
+    task.obtained += await this.file.add(
+      split32(effect.inputs).map((digest, i) => ({ digest, oprfElement: elements[i]!, output: outputs[i]! })),
+    );
+  }
+
+  /** Acts on a step's effects, and then ends the task or reports why it waits. */
+  #report({ effects }: ClientStep): void {
+    for (const effect of effects) this.#perform(effect);
+    const task = this.#task;
+    if (!task) return;
+    const { status } = this.#client;
+    if (status.state === 'done') {
+      this.#end('done');
+      return;
+    }
+    if (status.state === 'asking' && task.refusedMs < this.#patienceMs) return;
+    if (task.dataset) this.#reportWait(task, status);
+    else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
   }
 
   /** Reports how many outputs are missing and when they are expected, unless that is unchanged. */
@@ -213,37 +294,19 @@ export class OprfClientHost {
     this.context.emit({ type: 'waiting', lacking, renewsAt, completeAt });
   }
 
-  async #perform(effect: OprfEffect): Promise<void> {
-    const { pool, tracker, party, send, emit } = this.context;
+  #perform(effect: OprfEffect): void {
+    const { pool, party, emit } = this.context;
     const task = this.#task;
     if (effect.type === 'job') {
       this.#jobs++;
-      tracker.track(
-        pool.run(party.bank, effect.job).then((result) =>
-          this.#step(() => {
-            this.#jobs--;
-            return this.#client.finish(effect.id, result);
-          }),
-        ),
-      );
-    } else if (effect.type === 'send') {
-      this.#awaitReply(effect.to);
-      send(effect.to, effect.bytes);
-    } else if (effect.type === 'begun') await this.file.record(effect);
+      const { id, job } = effect;
+      this.host.track(pool.run(party.bank, job).then((result) => ({ type: 'finished', id, result })));
+    } else if (effect.type === 'send') this.#awaitReply(effect.to);
     else if (effect.type === 'evidence') emit(effect);
     else if (effect.type === 'dropped')
       emit({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
     else if (effect.type === 'transcript' && task) task.transcript = effect.transcript;
     else if (effect.type === 'outputs' && task?.dataset) {
-      const elements = split32(effect.elements);
-      const outputs = split32(effect.outputs);
-      task.obtained += await this.file.add(
-        split32(effect.inputs).map((digest, i) => ({
-          digest,
-          oprfElement: elements[i]!,
-          output: outputs[i]!,
-        })),
-      );
       if (!effect.isPartial) {
         task.quietMs = 0;
         task.refusedMs = 0;
@@ -255,21 +318,19 @@ export class OprfClientHost {
   }
 
   #awaitReply(server: number): void {
-    const { after, emit, party } = this.context;
+    const { emit, party } = this.context;
     if (server === party.bank || this.#awaited.has(server)) return;
-    const suspect = (): void => {
+    this.#awaited.add(server);
+    this.#after(`silent/${server}`, this.#patienceMs, () => {
       // The next request starts a new wait, so a server that stays silent is reported again.
       this.#awaited.delete(server);
       emit({ type: 'silent', server });
-    };
-    this.#awaited.set(
-      server,
-      after(this.#patienceMs, () => void this.#serialized(suspect)),
-    );
+      return [];
+    });
   }
 
   #clearSuspicion(server: number): void {
-    this.#awaited.get(server)?.();
+    this.host.setTimer(`silent/${server}`, null);
     this.#awaited.delete(server);
   }
 }

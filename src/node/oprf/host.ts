@@ -6,21 +6,22 @@
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { equalBytes, expectBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Clock } from '../../host/clock.js';
+import type { Environment } from '../../host/host.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { RoundRobinQueue } from '../../protocol/wire/round-robin-queue.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { fileOperation } from '../storage/log-error.js';
 import { nodeProcesses } from '../storage/processes.js';
 import type { StoreOptions } from '../storage/store.js';
 import { OprfClientHost } from './client-host.js';
-import { type BankProgress, type OprfHostContext, TaskTracker } from './context.js';
+import type { BankProgress, OprfHostContext } from './context.js';
 import { OprfJobPool } from './job-pool.js';
 import { OprfServerHost } from './server-host.js';
 import {
@@ -31,19 +32,13 @@ import {
   oprfHostError,
 } from './types.js';
 
-/**
- * The maximum number of queued messages from one bank: about a megabyte, four times what an honest bank has
- * in flight.
- */
-export const MAX_QUEUED_OPRF_MESSAGES = 64;
-
 /** The options that an OPRF host takes from its node. */
 interface OprfHostOptions extends StoreOptions {
   readonly oprf?: OprfOptions | undefined;
   readonly secrets: BankSecrets;
   readonly suite: Suite;
-  readonly transport: Pick<OprfHostContext, 'send'>;
-  readonly clock: Pick<OprfHostContext, 'after'>;
+  readonly transport: Pick<Environment, 'send'>;
+  readonly clock: Clock;
 }
 
 /**
@@ -76,12 +71,9 @@ export function expectOprf(host: NodeOprf | null): NodeOprf {
 
 /** A bank's OPRF server and client. They share the node's links, but have their own message queues. */
 export class OprfHost implements NodeOprf {
-  readonly tracker: TaskTracker;
   readonly #context: OprfHostContext;
   readonly #server: OprfServerHost;
   readonly #client: OprfClientHost;
-  readonly #inbox = new RoundRobinQueue<{ from: number; message: Uint8Array }>();
-  #isReading = false;
   #isDraining = false;
   /** Identifies the running call of `prepare`. An epoch waits for it, so `evaluate` must not supersede it. */
   #preparation: object | null = null;
@@ -95,22 +87,23 @@ export class OprfHost implements NodeOprf {
     const { manifest, secrets, suite, transport, clock, fileSystem: fs = nodeFileSystem } = node;
     const options = node.oprf!;
     const self = manifest.indexOf(node.bank);
-    const tracker = new TaskTracker(onFailure);
-    this.tracker = tracker;
+    const send = (to: number, message: Uint8Array): void => {
+      if (this.#isDraining) return;
+      if (to === self) this.receive(self, message);
+      else transport.send(to, message);
+    };
     this.#context = {
       options,
       fs,
-      tracker,
       name: node.bank,
       party: { manifest, secrets, bank: self, identity: suite.identity },
       now: () => Math.floor((options.now ?? Date.now)()),
       pool: new OprfJobPool(options.threads ?? availableParallelism()),
-      after: (milliseconds, callback) => (tracker.failure ? () => {} : clock.after(milliseconds, callback)),
+      createEnvironment: () => realEnvironment(send, clock),
       emit: (event) => options.onEvent?.(event),
-      send: (to, message) => {
-        if (tracker.failure || this.#isDraining) return;
-        if (to === self) this.receive(self, message);
-        else transport.send(to, message);
+      fail: (failure) => {
+        this.stop(failure);
+        onFailure(failure);
       },
     };
     this.#server = new OprfServerHost(this.#context, bank.next.epoch);
@@ -132,6 +125,16 @@ export class OprfHost implements NodeOprf {
     await this.#client.file.open();
   }
 
+  /** Whether neither the client nor the server has an input, a write or a job in progress. */
+  get isIdle(): boolean {
+    return this.#server.host.isIdle && this.#client.host.isIdle;
+  }
+
+  /** Waits until both are idle. Each may give the other new work. */
+  async settled(): Promise<void> {
+    while (!this.isIdle) await Promise.all([this.#server.host.settled(), this.#client.host.settled()]);
+  }
+
   async status(): Promise<OprfStatus> {
     const { usage, wereLost } = this.#server;
     const { cache, largest } = this.#client.file;
@@ -149,11 +152,10 @@ export class OprfHost implements NodeOprf {
   /** Queues a message from the `oprf` channel. */
   receive(from: number, bytes: Uint8Array): void {
     if (!this.node.manifest.banks[from]) return;
+    const receiver = isOprfRequest(bytes) ? this.#server : this.#client;
     if (bytes.length > MAX_OPRF_MESSAGE) this.#context.emit({ type: 'refused', from, code: 'OPRF_TOO_LONG' });
-    else if (this.#inbox.lengthOf(from) >= MAX_QUEUED_OPRF_MESSAGES)
+    else if (receiver.receive(from, bytes) === 'full')
       this.#context.emit({ type: 'refused', from, code: 'OPRF_INBOX_FULL' });
-    else this.#inbox.add(from, { from, message: new Uint8Array(bytes) });
-    if (!this.#isReading) this.tracker.track(this.#read());
   }
 
   /**
@@ -196,7 +198,7 @@ export class OprfHost implements NodeOprf {
   /** Stores the OPRF elements that came with other banks' records. */
   learn(outcome: Outcome | null): void {
     const learned = outcome?.learnedElements;
-    if (learned) void this.#client.withFile((file) => file.add(learned));
+    if (learned) this.#client.host.add({ type: 'file', use: (file) => file.add(learned) });
   }
 
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
@@ -210,15 +212,15 @@ export class OprfHost implements NodeOprf {
 
   /** Fails the current request, stops the threads, and prevents further steps. */
   stop(failure: unknown): void {
-    this.tracker.failure ??= failure;
+    this.#server.host.stop(failure);
     this.#client.stop(failure);
-    this.tracker.track(this.#context.pool.close());
+    this.#server.host.track(this.#context.pool.close().then(() => null));
   }
 
   /** Stops, erases the key share and releases the folder. */
   async close(reason: unknown): Promise<void> {
     this.stop(reason);
-    await this.tracker.settled();
+    await this.settled();
     this.#server.erase();
     await this.#client.file.close().finally(() => this.#lock?.release());
   }
@@ -232,19 +234,5 @@ export class OprfHost implements NodeOprf {
         "a node takes plain records in its manifest's schema, and adds the OPRF outputs itself",
       );
     return claims;
-  }
-
-  /**
-   * Handles one message in each turn of the event loop, so that an epoch is delayed by at most one signature
-   * check and one signature.
-   */
-  async #read(): Promise<void> {
-    this.#isReading = true;
-    while (!this.#inbox.isEmpty) {
-      await setImmediate();
-      const { from, message } = this.#inbox.take();
-      await (isOprfRequest(message) ? this.#server : this.#client).receive(from, message);
-    }
-    this.#isReading = false;
   }
 }

@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { bool, bytes, decode, encode, nullable, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
-import type { OprfEffect } from '../../protocol/oprf/effects.js';
+import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
+import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
 import { oprfProtocolError, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { OprfServer, type OprfUsage } from '../../protocol/oprf/server.js';
 import { fileOperation } from '../storage/log-error.js';
 import { LogFile, type LogIdentity } from '../storage/log-file.js';
-import type { BankProgress, OprfHostContext, TaskTracker } from './context.js';
+import { type BankProgress, OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
 import { openOptionalFile } from './optional-file.js';
 import { DROP_CODES, type OprfEvent, oprfHostError } from './types.js';
 
@@ -36,12 +38,34 @@ const codec = struct<SavedCounts>({
   counts: nullable(bytes(1 << 20, 'counts')),
 });
 
+type ServerInput =
+  | MessageInput
+  /** The bank's log is about to reach `epoch`, or was found to be lost. */
+  | { readonly type: 'progress'; readonly epoch: number; readonly isLoss: boolean }
+  /** A job that `server` started for a client has ended. */
+  | {
+      readonly type: 'finished';
+      readonly server: OprfServer;
+      readonly client: number;
+      readonly id: number;
+      readonly result: OprfJobResult;
+    };
+
+/** The effects of one step on behalf of a client. */
+interface ServerStep extends HostedStep {
+  readonly client: number;
+  readonly effects: readonly OprfEffect[];
+  /** Whether the `counts` file has to be written. */
+  readonly mustSave: boolean;
+}
+
 /**
  * Runs a bank's `OprfServer` and persists its usage counts. No request is evaluated before its charge is
  * durable.
  */
 export class OprfServerHost {
-  readonly #serialized: ReturnType<TaskTracker['serializer']>;
+  readonly host: Host<ServerInput, ServerStep>;
+  readonly receive: Receiver;
   readonly #share: Uint8Array | null;
   readonly #path: string;
   readonly #identity: LogIdentity;
@@ -55,8 +79,18 @@ export class OprfServerHost {
     private readonly context: OprfHostContext,
     epoch: number,
   ) {
-    const { options, party, name, tracker } = context;
-    this.#serialized = tracker.serializer();
+    const { options, party, name } = context;
+    this.host = new Host<ServerInput, ServerStep>(
+      {
+        limits: OPRF_INBOX_LIMITS,
+        step: (inputs) => inputs.map((input) => this.#step(input)),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: context.fail,
+      },
+      context.createEnvironment(),
+    );
+    this.receive = this.host.connect(party.manifest.size, messageInput);
     this.#share = options.share && new Uint8Array(options.share);
     this.#path = join(options.directory, 'counts');
     // The counts belong to a key rather than to a manifest, so the consortium id is zero.
@@ -126,22 +160,7 @@ export class OprfServerHost {
     const isLoss = hasAmnesia && !this.#hasAmnesia;
     this.#hasAmnesia = hasAmnesia;
     if (!isLoss && epoch <= this.#saved.reached) return;
-    await this.#serialized(() => {
-      this.#saved.reached = Math.max(epoch, this.#saved.reached);
-      // If the log was rolled back, the counts probably were too.
-      if (isLoss) {
-        this.#discardCounts('log-lost');
-        this.#startServer();
-      }
-      return this.#save();
-    });
-  }
-
-  receive(from: number, message: Uint8Array): Promise<void> {
-    return this.#serialized(() => {
-      this.#server?.advance(this.context.now());
-      return this.#perform(from, this.#server?.receive(from, message) ?? []);
-    });
+    await this.host.call({ type: 'progress', epoch, isLoss });
   }
 
   erase(): void {
@@ -158,7 +177,7 @@ export class OprfServerHost {
     if (!this.#share) return;
     const old = this.#server;
     // Running jobs still use the old server's copy of the share.
-    if (old) void this.context.tracker.settled().then(() => old.erase());
+    if (old) void this.host.settled().then(() => old.erase());
     const counts = this.#saved.counts ?? (this.#saved.wereLost ? 'lost' : 'new');
     this.#server = new OprfServer({
       ...this.context.party,
@@ -176,26 +195,48 @@ export class OprfServerHost {
     await file.close();
   }
 
-  async #perform(client: number, effects: readonly OprfEffect[]): Promise<void> {
-    const { pool, tracker, send, emit } = this.context;
+  #step(input: ServerInput | TimerInput): ServerStep {
+    if (input.type === 'message') {
+      this.#server?.advance(this.context.now());
+      return this.#stepOf(input.from, this.#server?.receive(input.from, input.bytes) ?? []);
+    }
+    if (input.type === 'finished' && input.server === this.#server)
+      return this.#stepOf(input.client, input.server.finish(input.id, input.result));
+    const empty = this.#stepOf(this.context.party.bank, []);
+    if (input.type !== 'progress') return empty;
+    const { epoch, isLoss } = input;
+    this.#saved.reached = Math.max(epoch, this.#saved.reached);
+    // If the log was rolled back, the counts probably were too.
+    if (isLoss) {
+      this.#discardCounts('log-lost');
+      this.#startServer();
+    }
+    return { ...empty, mustSave: true };
+  }
+
+  #stepOf(client: number, effects: readonly OprfEffect[]): ServerStep {
+    const charges = effects.filter((effect) => effect.type === 'persist');
+    for (const effect of charges) {
+      this.#saved.counts = effect.counts;
+    }
+    const send = effects.filter((effect) => effect.type === 'send');
+    return { client, effects, send, timers: [], mustSave: charges.length > 0 };
+  }
+
+  async #write(steps: readonly ServerStep[]): Promise<void> {
+    if (steps.some(({ mustSave }) => mustSave)) await this.#save();
+  }
+
+  #report({ client, effects }: ServerStep): void {
+    const { pool, emit } = this.context;
     const server = this.#server!;
     for (const effect of effects) {
-      if (effect.type === 'persist') {
-        this.#saved.counts = effect.counts;
-        await this.#save();
-      } else if (effect.type === 'job')
-        tracker.track(
-          pool
-            .run(client, effect.job)
-            .then((result) =>
-              this.#serialized(() =>
-                this.#perform(client, server === this.#server ? server.finish(effect.id, result) : []),
-              ),
-            ),
-        );
-      else if (effect.type === 'send') send(effect.to, effect.bytes);
-      else if (effect.type === 'dropped')
-        emit({ type: 'refused', from: client, code: DROP_CODES[effect.reason] });
+      if (effect.type === 'dropped') emit({ type: 'refused', from: client, code: DROP_CODES[effect.reason] });
+      if (effect.type !== 'job') continue;
+      const { id, job } = effect;
+      this.host.track(
+        pool.run(client, job).then((result) => ({ type: 'finished', server, client, id, result })),
+      );
     }
   }
 }

@@ -13,6 +13,9 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct, text, union } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import type { Clock } from '../../host/clock.js';
+import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
@@ -32,7 +35,6 @@ import type {
 } from '../../replication/decisions/types.js';
 import type { DecisionChoice } from '../../replication/decisions/votes.js';
 import type { SetupOptions } from '../../replication/setup.js';
-import { type Clock, nodeClock, Timers } from '../host/clock.js';
 import { ownIndex } from '../host/own-keys.js';
 import type { Transport } from '../host/transport.js';
 import { type FileSystem, nodeFileSystem } from '../storage/file-system.js';
@@ -145,10 +147,24 @@ interface Question {
   invited: number;
 }
 
+type Input =
+  | MessageInput
+  | TimerInput
+  /** Runs a local request in its turn among the steps. */
+  | { readonly type: 'request'; readonly run: () => Step[] };
+
+/** The effects of one step of the decision with this id. */
+interface Step extends HostedStep {
+  readonly id: string;
+  readonly output: readonly DecisionOutput[];
+  /** The question whose entries have to be written, if any. */
+  readonly question?: Question;
+}
+
 /** One bank's part in the consortium's decisions, with real signatures and a durable log. */
 export class DecisionHost {
   readonly #voter: DecisionVoter;
-  readonly #timers: Timers;
+  readonly #host: Host<Input, Step>;
   readonly #questions = new Map<string, Question>();
   readonly #waiters = new Set<{
     id: string;
@@ -157,8 +173,6 @@ export class DecisionHost {
   }>();
   #isLost = false;
   #rotations = 0;
-  #written: Promise<void> = Promise.resolve();
-  #failure: unknown = null;
   #closing: Promise<void> | null = null;
 
   private constructor(
@@ -167,10 +181,21 @@ export class DecisionHost {
     private readonly lock: FileLock,
     records: readonly Uint8Array[],
   ) {
-    const { manifest, index, secrets, suite, clock = nodeClock } = options;
+    const { manifest, index, secrets, suite, transport, clock } = options;
     const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
     this.#voter = { ...committeeOf(manifest), bank: index, sign };
-    this.#timers = new Timers(clock);
+    this.#host = new Host<Input, Step>(
+      {
+        step: (inputs) => inputs.flatMap((input) => this.#handle(input)),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: (failure) => {
+          this.#stop(failure);
+          options.onFailure?.(failure);
+        },
+      },
+      realEnvironment((to, bytes) => transport.send(to, bytes), clock),
+    );
     const { decisions, isLost } = restore(this.#voter, records, options.timeoutMs);
     this.#isLost = isLost;
     for (const question of decisions.map(questionOf)) this.#questions.set(question.key, question);
@@ -191,16 +216,30 @@ export class DecisionHost {
       const log = await openLog(fs, { ...options, bank });
       file = log.file;
       const host = new DecisionHost(options, file, lock, log.records);
-      await options.transport.start((from, bytes) => host.#receive(from, bytes));
-      for (const question of host.#questions.values())
-        if (!question.decision.result.certificate) host.#step(question, { type: 'resume' });
-      host.#timers.set(ROTATION_TIMER, ROTATION_MS, () => host.#rotate());
+      await host.#start();
       return host;
     } catch (error) {
       await file?.close();
       await lock.release();
       throw error;
     }
+  }
+
+  /** Starts listening, and resumes the undecided questions. */
+  async #start(): Promise<void> {
+    const { manifest, transport } = this.options;
+    const receive = this.#host.connect(manifest.size, messageInput);
+    await transport.start((from, bytes) => {
+      if (receive(from, bytes) !== 'full') return;
+      this.#host.add({
+        type: 'request',
+        run: () => [refusal(from, '', 'too many of its messages are waiting')],
+      });
+    });
+    for (const question of this.#questions.values())
+      if (!question.decision.result.certificate)
+        this.#host.add({ type: 'request', run: () => [this.#step(question, { type: 'resume' })] });
+    this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
   }
 
   /** @internal The size of the log in bytes. */
@@ -210,7 +249,7 @@ export class DecisionHost {
 
   /** @internal Waits until every input received so far has been handled. */
   settled(): Promise<void> {
-    return this.#written;
+    return this.#host.settled();
   }
 
   /**
@@ -218,8 +257,11 @@ export class DecisionHost {
    * question proposes it to the other banks.
    * @throws {@link DecisionHostError}, `DecisionError`, `LogError`
    */
-  async vote(ballot: VoteOptions): Promise<HostedDecision> {
-    if (this.#failure) throw this.#failure;
+  vote(ballot: VoteOptions): Promise<HostedDecision> {
+    return this.#request((steps) => this.#vote(ballot, steps));
+  }
+
+  #vote(ballot: VoteOptions, steps: Step[]): HostedDecision {
     const { id, subject, choice, reason = '' } = ballot;
     const bound = this.#withId(id).filter(({ sender }) => sender === null);
     const known = bound.find(({ terms }) => terms.subject === subject);
@@ -244,24 +286,28 @@ export class DecisionHost {
       const effects = question.decision.step({ type: 'vote', attempt, choice, reason });
       question.sender = null;
       this.#questions.set(question.key, question);
-      this.#perform(question, effects);
+      steps.push(this.#stepOf(question, effects));
     }
-    return this.#whenDurable(stateOf(question));
+    return stateOf(question);
   }
 
   /**
    * Returns the state of a decision, or null for an unknown id. Banks may propose several subjects under one
    * id. It then prefers the certified one, and next the one that this bank has voted on.
    */
-  async get(id: string): Promise<HostedDecision | null> {
+  get(id: string): Promise<HostedDecision | null> {
+    return this.#request(() => this.#preferred(id));
+  }
+
+  #preferred(id: string): HostedDecision | null {
     const results = this.#withId(id).map(stateOf);
     const preferred = results.find((each) => each.certificate) ?? results.find((each) => each.attempt > 0);
-    return this.#whenDurable(preferred ?? results[0] ?? null);
+    return preferred ?? results[0] ?? null;
   }
 
   /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */
   list(): Promise<HostedDecision[]> {
-    return this.#whenDurable([...this.#questions.values()].map(stateOf));
+    return this.#request(() => [...this.#questions.values()].map(stateOf));
   }
 
   /**
@@ -271,15 +317,19 @@ export class DecisionHost {
    */
   decided(id: string): Promise<DecisionDocument> {
     return new Promise((resolve, reject) => {
-      this.#waiters.add({ id, resolve, reject });
-      this.#answerWaiters(id);
+      this.#request((steps) => {
+        this.#waiters.add({ id, resolve, reject });
+        // The report of this step answers the caller if the certificate exists already.
+        steps.push({ id, send: [], timers: [], output: [] });
+      }).catch(reject);
     });
   }
 
   /** Stops listening, and closes the log. */
   close(): Promise<void> {
     this.#stop(hostError({ code: 'DECISIONS_CLOSED' }, 'the decision host is closed'));
-    this.#closing ??= this.#written
+    this.#closing ??= this.#host
+      .settled()
       .then(() => this.file.shutDown())
       .finally(() => Promise.all([this.lock.release(), this.options.transport.stop()]));
     return this.#closing;
@@ -296,8 +346,36 @@ export class DecisionHost {
     return this.#questions.get(created.key) ?? created;
   }
 
-  #receive(from: number, bytes: Uint8Array): void {
-    if (this.#failure) return;
+  /**
+   * Runs a caller's request in its turn, and returns its result once everything that it reflects is durable. An error
+   * of the request concerns only the caller.
+   * @param run adds the steps that it takes to its argument
+   */
+  #request<T>(run: (steps: Step[]) => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let result: T;
+      const attempt = (): Step[] => {
+        const steps: Step[] = [];
+        try {
+          result = run(steps);
+        } catch (error) {
+          reject(error);
+        }
+        return steps;
+      };
+      this.#host.call({ type: 'request', run: attempt }).then(() => resolve(result), reject);
+    });
+  }
+
+  #handle(input: Input): Step[] {
+    if (input.type === 'request') return input.run();
+    if (input.type === 'message') return [this.#receive(input)];
+    if (input.id === ROTATION_TIMER) return this.#rotate();
+    const question = this.#questions.get(input.id);
+    return question ? [this.#step(question, { type: 'timer', id: question.terms.id })] : [];
+  }
+
+  #receive({ from, bytes }: MessageInput): Step {
     const received = unlessRefused(() => decode(messageCodec, bytes));
     const key = received ? toHex(received.message.subarray(0, 32)) : '';
     const known = this.#questions.get(key);
@@ -305,13 +383,10 @@ export class DecisionHost {
       known ?? (received && unlessRefused(() => this.#question(received.id, received.subject)));
     if (!received || question?.key !== key) {
       const reason = 'the message is malformed, or its sender uses another rule or number of rounds';
-      this.#afterWrites(() =>
-        this.options.onOutput?.({ type: 'refused', from, reason, id: received?.id ?? '' }),
-      );
-      return;
+      return refusal(from, received?.id ?? '', reason);
     }
     if (!known) this.#remember(question, from);
-    this.#step(question, { type: 'message', from, bytes: received.message });
+    return this.#step(question, { type: 'message', from, bytes: received.message });
   }
 
   /** Registers a peer's question. If that peer has too many, its oldest is forgotten. */
@@ -323,8 +398,8 @@ export class DecisionHost {
   }
 
   /** Resends one certificate, and the votes on a few questions whose own timers no longer do. */
-  #rotate(): void {
-    this.#timers.set(ROTATION_TIMER, ROTATION_MS, () => this.#rotate());
+  #rotate(): Step[] {
+    this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
     const certified: Question[] = [];
     const stalled: Question[] = [];
     for (const question of this.#questions.values()) {
@@ -335,74 +410,57 @@ export class DecisionHost {
     const turn = this.#rotations++;
     const next = (questions: readonly Question[], count: number): Question[] =>
       questions.slice(0, count).map((_, i) => questions[(turn * count + i) % questions.length]!);
-    for (const question of [...next(certified.reverse(), 1), ...next(stalled, ROTATED_VOTES)])
-      this.#step(question, { type: 'resume' });
+    const due = [...next(certified.reverse(), 1), ...next(stalled, ROTATED_VOTES)];
+    return due.map((question) => this.#step(question, { type: 'resume' }));
   }
 
-  #step(question: Question, input: DecisionInput): void {
-    try {
-      this.#perform(question, question.decision.step(input));
-    } catch (failure) {
-      this.#fail(failure);
-    }
+  #step(question: Question, input: DecisionInput): Step {
+    return this.#stepOf(question, question.decision.step(input));
   }
 
-  #perform(question: Question, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
+  /** Records a decision's effects in its question, and makes its messages and timers name the question. */
+  #stepOf(question: Question, { persist, send, timers, output }: StepEffects<DecisionOutput>): Step {
     const { terms, key, unwritten } = question;
     const { id, subject } = terms;
     for (const event of output) if (event.type === 'invited') question.invited = event.attempt;
     const isCertified = persist.length > 0 && question.decision.result.certificate !== null;
     if (isCertified) question.sender = null;
     unwritten.push(...persist);
-    const entries = question.sender === null ? unwritten.splice(0) : [];
-    this.#afterWrites(async () => {
+    return {
+      id,
+      question,
+      send: send.map(({ to, bytes }) => ({
+        to,
+        bytes: encode(messageCodec, { id, subject, message: bytes }),
+      })),
+      timers: timers.map(({ after }) => ({ id: key, after })),
+      output,
+    };
+  }
+
+  /** Writes one record for each question that has new entries, however many steps it took. */
+  async #write(steps: readonly Step[]): Promise<void> {
+    for (const question of steps.flatMap((step) => step.question ?? [])) {
+      const { terms, unwritten } = question;
+      const entries = question.sender === null ? unwritten.splice(0) : [];
       if (entries.length > 0)
         await this.file.append(encode(recordCodec, { type: 'entries', terms, entries }));
-      if (this.#failure) return;
-      for (const { to, bytes } of send)
-        this.options.transport.send(to, encode(messageCodec, { id, subject, message: bytes }));
-      for (const { after } of timers)
-        this.#timers.set(key, after, () => this.#step(question, { type: 'timer', id }));
-      for (const event of output) this.options.onOutput?.({ ...event, id });
-      if (isCertified) this.#answerWaiters(id);
-    });
+    }
   }
 
-  /** Queues an action behind the writes in progress. After a failed write, no later action runs. */
-  #afterWrites(action: () => void | Promise<void>): void {
-    this.#written = this.#written
-      .then(() => (this.#failure ? undefined : action()))
-      .catch((failure) => this.#fail(failure));
-  }
-
-  /** Returns a value that was read just now, once everything that it reflects is durable. */
-  async #whenDurable<T>(value: T): Promise<T> {
-    await this.#written;
-    if (this.#failure) throw this.#failure;
-    return value;
-  }
-
-  #answerWaiters(id: string): void {
-    this.get(id).then(
-      (result) => {
-        for (const waiter of this.#waiters)
-          if (waiter.id === id && result?.certificate && this.#waiters.delete(waiter))
-            waiter.resolve(decisionDocument(this.options.manifest, result));
-      },
-      (failure) => this.#stop(failure),
-    );
-  }
-
-  #fail(failure: unknown): void {
-    if (this.#failure) return;
-    this.#stop(failure);
-    this.options.onFailure?.(failure);
+  #report({ id, output }: Step): void {
+    for (const event of output) this.options.onOutput?.({ ...event, id });
+    for (const waiter of this.#waiters) {
+      const result = waiter.id === id ? this.#preferred(id) : null;
+      if (!result?.certificate) continue;
+      waiter.resolve(decisionDocument(this.options.manifest, result));
+      this.#waiters.delete(waiter);
+    }
   }
 
   #stop(reason: unknown): void {
-    this.#failure ??= reason;
-    this.#timers.clear();
-    for (const { reject } of this.#waiters) reject(this.#failure);
+    this.#host.stop(reason);
+    for (const { reject } of this.#waiters) reject(reason);
     this.#waiters.clear();
   }
 }
@@ -467,6 +525,13 @@ function restore(
   });
   return { decisions, isLost };
 }
+
+const refusal = (from: number, id: string, reason: string): Step => ({
+  id,
+  send: [],
+  timers: [],
+  output: [{ type: 'refused', from, reason }],
+});
 
 const questionOf = (decision: Decision): Question => ({
   decision,

@@ -1,8 +1,12 @@
 import { expectKnownOptions } from '../../data/option-error.js';
+import type { Clock } from '../../host/clock.js';
+import { Host } from '../../host/host.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
 import {
+  type HostEffects,
   HostedReplica,
   type HostedReplicaOptions,
   type HostInput,
@@ -16,7 +20,6 @@ import type { Executor } from '../../replication/operations/executor.js';
 import { completeOperation, type OperationInput } from '../../replication/operations/operation.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { ReplicaSetup } from '../../replication/setup.js';
-import { type Clock, nodeClock, Timers } from '../host/clock.js';
 import type { Transport } from '../host/transport.js';
 
 /** The options of a {@link ReplicaHost}. */
@@ -42,6 +45,12 @@ export interface SuccessorOptions extends ReplicaSetup, Pick<ReplicaHostOptions,
   readonly onSwitch?: () => void;
 }
 
+/**
+ * The most messages of one peer in a batch. The engines have many entries in flight, whose votes should share a
+ * sync, so it is higher than for other machines.
+ */
+const BATCH_MESSAGES_PER_PEER = 64;
+
 interface Waiter {
   readonly resolve: (outcomes: readonly OperationOutcome[]) => void;
   readonly reject: (error: unknown) => void;
@@ -55,7 +64,7 @@ interface Waiter {
  */
 export class ReplicaHost {
   readonly #hosted: HostedReplica;
-  readonly #timers: Timers;
+  readonly #host: Host<HostInput, HostEffects>;
   readonly #metrics = new ReplicationMetrics();
   /** The sources of signature counts, for all manifests since the host was opened. */
   readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [];
@@ -67,12 +76,19 @@ export class ReplicaHost {
   #retired: Promise<unknown> = Promise.resolve();
   /** The callers that wait for a result, by ticket. */
   readonly #waiters = new Map<number, Waiter>();
-  readonly #inbox: HostInput[] = [];
   #nextTicket = 0;
 
   private constructor(private readonly options: ReplicaHostOptions) {
     this.#transport = options.transport;
-    this.#timers = new Timers(options.clock ?? nodeClock);
+    this.#host = new Host<HostInput, HostEffects>(
+      {
+        limits: { batchMessagesPerPeer: BATCH_MESSAGES_PER_PEER },
+        step: (inputs) => [this.#step(inputs)],
+        report: ({ output }) => this.#onOutput(output),
+        onFailure: (failure, unhandled) => this.#step([{ type: 'abort', failure }, ...unhandled]),
+      },
+      realEnvironment((to, bytes) => this.#transport.send(to, bytes), options.clock),
+    );
     const random = (): number => globalThis.crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
     this.#hosted = new HostedReplica({ ...options, authenticator: this.#counted(options), random });
   }
@@ -86,7 +102,7 @@ export class ReplicaHost {
     host.#enqueue({ type: 'start' });
     await host.#listen(options);
     // The first step replays the log, so that the caller reads the state as it was before the restart.
-    host.#step();
+    host.#host.flush();
     return host;
   }
 
@@ -123,7 +139,7 @@ export class ReplicaHost {
    */
   exportAudit(from = 0): AuditDocument {
     // The proof of the checkpoint that `status` reports as stable may still wait to be stored.
-    this.#step();
+    this.#host.flush();
     return this.#hosted.exportAudit(from);
   }
 
@@ -172,7 +188,9 @@ export class ReplicaHost {
    */
   outcomeOf(key: string): SubmissionStatus {
     const known = this.#hosted.outcomeOf(key);
-    const isQueued = this.#inbox.some((input) => input.type === 'submit' && input.idempotencyKey === key);
+    const isQueued = this.#host.queued.some(
+      (input) => input.type === 'submit' && input.idempotencyKey === key,
+    );
     return known.status === 'unknown' && isQueued ? { status: 'pending' } : known;
   }
 
@@ -227,8 +245,7 @@ export class ReplicaHost {
 
   /** Stops listening, and leaves the store open. Durable work resumes when the replica is opened again. */
   async close(): Promise<void> {
-    this.#inbox.push({ type: 'close' });
-    this.#step();
+    this.#step([...this.#host.stop(), { type: 'close' }]);
     const transports = [this.#transport, ...[...this.#successors.values()].map((next) => next.transport)];
     await Promise.all([this.#retired, ...transports.map((transport) => transport.stop())]);
   }
@@ -246,9 +263,28 @@ export class ReplicaHost {
   async #listen({
     transport,
     configuration,
-  }: Pick<ReplicaHostOptions, 'transport' | 'configuration'>): Promise<void> {
+    replicas,
+  }: Pick<ReplicaHostOptions, 'transport' | 'configuration' | 'replicas'>): Promise<void> {
     const manifest = configuration?.id;
-    await transport.start((from, bytes) => this.#enqueue({ type: 'message', from, bytes, manifest }));
+    const receive = this.#host.connect(replicas, (from, bytes) => ({
+      type: 'message',
+      from,
+      bytes,
+      manifest,
+    }));
+    await transport.start((from, bytes) => {
+      // Outputs name banks by their index in the manifest in force.
+      if (receive(from, bytes) === 'full' && transport === this.#transport) this.#reportOverflow(from);
+    });
+  }
+
+  /** Reports that a peer's messages are being dropped. The engines repeat what is lost. */
+  #reportOverflow(from: number): void {
+    try {
+      this.#report([{ type: 'replica', event: { type: 'refused', from, code: 'NODE_INBOX_FULL' } }]);
+    } catch (failure) {
+      this.#host.fail(failure);
+    }
   }
 
   /** Switches to the links under the successor, and stops the old ones. */
@@ -257,37 +293,34 @@ export class ReplicaHost {
     this.#transport = this.#successors.get(manifest)!.transport;
   }
 
-  /** Queues an input. All inputs of one turn of the event loop are handled in one step. */
+  /** Queues an input. A replica that has stopped rejects its ticket at once. */
   #enqueue(input: HostInput): void {
-    if (this.#inbox.push(input) === 1) setImmediate(() => this.#step());
+    if (this.#host.isStopped) this.#step([input]);
+    else this.#host.add(input);
   }
 
-  #step(): void {
-    if (this.#inbox.length === 0) return;
-    const { send, timers, output } = this.#hosted.step(this.#inbox.splice(0));
-    for (const event of output) {
+  /**
+   * Steps the replica, which syncs its own store, and handles the outputs that cannot wait for the sends: callers
+   * get their answers even if the replica has stopped, and the messages may belong on new links.
+   */
+  #step(inputs: readonly HostInput[]): HostEffects {
+    const effects = this.#hosted.step(inputs);
+    for (const event of effects.output) {
       if (event.type === 'answered') this.#takeWaiter(event.ticket).resolve(event.outcomes);
       else if (event.type === 'rejected') this.#takeWaiter(event.ticket).reject(event.error);
       else if (event.type === 'reconfigured') this.#switchLinks(event.manifest);
       else if (event.type === 'failed') this.options.onFailure?.(event.failure);
     }
-    if (this.#hosted.isStopped) {
-      this.#timers.clear();
-      return;
-    }
-    try {
-      for (const { to, bytes } of send) this.#transport.send(to, bytes);
-      for (const event of output)
-        if (event.type === 'to-successor')
-          this.#successors.get(event.manifest)?.transport.send(event.to, event.bytes);
-      for (const { id, after } of timers)
-        this.#timers.set(id, after, () => this.#enqueue({ type: 'timer', id }));
-      if (this.#hosted.hasWork) this.#enqueue({ type: 'work' });
-      this.#report(output);
-    } catch (failure) {
-      this.#inbox.unshift({ type: 'abort', failure });
-      this.#step();
-    }
+    if (this.#hosted.isStopped) for (const input of this.#host.stop()) this.#enqueue(input);
+    return effects;
+  }
+
+  #onOutput(output: readonly HostOutput[]): void {
+    for (const event of output)
+      if (event.type === 'to-successor')
+        this.#successors.get(event.manifest)?.transport.send(event.to, event.bytes);
+    if (this.#hosted.hasWork) this.#enqueue({ type: 'work' });
+    this.#report(output);
   }
 
   /** Reports the replica's outputs in groups, each of which belongs to one manifest. */

@@ -12,6 +12,7 @@ import {
 import { isCoSigned } from '../../../src/matching/pair/result.js';
 import type { PairSessionOptions } from '../../../src/matching/pair/session.js';
 import type { ManualAction, PairOutcome } from '../../../src/matching/types.js';
+import { pairAttacks } from '../../mutation/attacks/pairs.js';
 import { deliver, four, input, Party, schema, settle, suite, two, values } from './harness.js';
 
 const WEST = input('east', { a: 100, b: 200, c: 300, 'only-west': 7 });
@@ -322,3 +323,5 @@ describe('banks that disagree on the last confirmed result', () => {
     expect(completed({ period: 4, previous: 2 })[0].session.coSigned?.result.previous).toBe(2);
   });
 });
+
+it.each(Object.entries(pairAttacks()))('%s', (_, attack) => expect(attack()).toEqual([]));

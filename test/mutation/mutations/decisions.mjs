@@ -267,10 +267,10 @@ export const decisions = [
     guarantee: 'equivocation: a vote that others hold is missing from the log',
     edits: [
       {
-        file: 'node/replication/decision-host.ts',
-        find: 'await this.file.append(',
+        file: 'host/host.ts',
+        find: 'if (written) {',
         replace:
-          'for (const { to, bytes } of send) this.options.transport.send(to, bytes); if (entries.length > 0) await this.file.append(',
+          'if (written) { for (const { send } of steps) for (const { to, bytes } of send) this.environment.send(to, bytes);',
       },
     ],
     campaign: 'decision-host',

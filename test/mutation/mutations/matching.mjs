@@ -231,4 +231,13 @@ export const matching = [
     settings: { ...CALM, adversaries: ['block-close'] },
     alarm: /^seal:/,
   },
+  {
+    name: 'matching-inbox-without-window',
+    fault: 'keeps a numbered message however far ahead it is',
+    guarantee: 'memory: a counterparty exhausts it',
+    edits: [{ file: 'matching/pair/session.ts', find: 'index >= this.#next + WINDOW', replace: 'false' }],
+    campaign: 'pairs',
+    attack: 'a pair keeps the next three',
+    alarm: /^memory:/,
+  },
 ];

@@ -22,8 +22,8 @@ export const oprfNode = [
     edits: [
       {
         file: 'node/oprf/server-host.ts',
-        find: 'this.#server?.advance(this.context.now()); return this.#perform',
-        replace: 'return this.#perform',
+        find: 'this.#server?.advance(this.context.now()); return this.#stepOf',
+        replace: 'return this.#stepOf',
       },
       {
         file: 'node/oprf/server-host.ts',
@@ -73,8 +73,8 @@ export const oprfNode = [
     edits: [
       {
         file: 'node/oprf/server-host.ts',
-        find: 'effect.counts; await this.#save();',
-        replace: 'effect.counts; this.#save().catch(() => {});',
+        find: 'mustSave)) await this.#save();',
+        replace: 'mustSave)) void this.#save().catch(() => {});',
       },
     ],
     campaign: 'oprf-node',
@@ -243,7 +243,7 @@ export const oprfNode = [
     name: 'oprf-node-inbox-unbounded',
     fault: 'keeps any number of messages',
     guarantee: 'one Byzantine bank exhausts its memory',
-    edits: [{ file: 'node/oprf/host.ts', find: '>= MAX_QUEUED_OPRF_MESSAGES', replace: '< 0' }],
+    edits: [{ file: 'host/inbox.ts', find: '>= this.#limits.queuedMessages', replace: '< 0' }],
     campaign: 'oprf-node',
     attack: 'a flood',
     alarm: /^memory:/,

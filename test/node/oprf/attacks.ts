@@ -9,8 +9,9 @@ import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Node } from '../../../src/node/host/node.js';
+import { OPRF_INBOX_LIMITS } from '../../../src/node/oprf/context.js';
 import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
-import { MAX_QUEUED_OPRF_MESSAGES, OprfHost } from '../../../src/node/oprf/host.js';
+import { OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
@@ -241,9 +242,9 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.open(0);
     const flood = (from: number, length: number) => harness.hosts[0]!.receive(from, Buffer.alloc(length));
     flood(3, 1 << 15);
-    for (let i = 0; i <= MAX_QUEUED_OPRF_MESSAGES; i++) flood(3, 1);
+    for (let i = 0; i <= OPRF_INBOX_LIMITS.queuedMessages; i++) flood(3, 1);
     flood(2, 1);
-    await harness.hosts[0]!.tracker.settled();
+    await harness.hosts[0]!.settled();
     const refused = harness.eventsOf(0, 'refused');
     same(
       refused.slice(0, 2).map(({ code }) => code),

@@ -118,7 +118,7 @@ export class OprfHarness {
     await host.open();
     machine.transport.start((from, bytes) => host.receive(from, bytes));
     this.hosts[bank] = host;
-    this.working.push(host.tracker);
+    this.working.push(host);
   }
 
   async openAll(): Promise<void> {
@@ -129,7 +129,7 @@ export class OprfHarness {
     for (const [bank, host] of this.hosts.entries()) {
       this.banks[bank]!.next = { epoch };
       await host.recordProgress();
-      await host.tracker.settled();
+      await host.settled();
     }
   }
 

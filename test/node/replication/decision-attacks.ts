@@ -1,8 +1,7 @@
 /** The properties of `DecisionHost`, as scripts that both its test file and the mutation tests run. */
 
 import { ok, deepStrictEqual as same } from 'node:assert';
-import { setImmediate } from 'node:timers/promises';
-import type { Clock } from '../../../src/node/host/clock.js';
+import type { Clock } from '../../../src/host/clock.js';
 import {
   DecisionHost,
   type DecisionHostOptions,
@@ -72,7 +71,16 @@ class Banks {
 
   async vote(banks: readonly number[], ballot = APPROVE): Promise<void> {
     for (const bank of banks) await this.hosts[bank]!.vote(ballot);
-    await setImmediate();
+    await this.settle();
+  }
+
+  /** Waits until the hosts have handled all messages, and send no more. */
+  async settle(): Promise<void> {
+    let before: string;
+    do {
+      before = this.sent.join();
+      for (const host of this.hosts) await host.settled();
+    } while (before !== this.sent.join());
   }
 
   /** Lets time pass in steps of half a second. */
@@ -81,7 +89,7 @@ class Banks {
       this.#now += 500;
       for (const timer of [...this.#timers])
         if (timer.at <= this.#now && this.#timers.delete(timer)) timer.callback();
-      await setImmediate();
+      await this.settle();
     }
   }
 
@@ -188,6 +196,7 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
     await banks.vote([3]);
     for (const bytes of [new Uint8Array(0), new Uint8Array(3), new Uint8Array(99).fill(255)])
       banks.receivers.get(0)!(2, bytes);
+    await banks.settle();
     same(await banks.hosts[0]!.list(), []);
     same([banks.refusedFrom, banks.failures], [[3, 3, 3, 2, 2, 2], []]);
   },

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { MAX_QUEUED_BYTES } from '../../../src/host/inbox.js';
 import { localTransports } from '../../../src/node/replication/local-transports.js';
 import { ReplicaHost } from '../../../src/node/replication/replica-host.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
@@ -195,4 +196,28 @@ it('a host whose store was altered stops, and says so in status, health and metr
   expect(host.health).toMatchObject({ score: 0, lowest: 'state' });
   expect(host.metrics()).toContain('store_intact 0');
   await host.close();
+});
+
+it('a replica bounds the waiting messages of a peer, and reports that once', async () => {
+  const long = new Uint8Array(MAX_QUEUED_BYTES / 8).fill(255);
+  const refusals: string[] = [];
+  const host = await ReplicaHost.open({
+    ...replicaSetup('raft', { manifest, suite, index: 0, secrets: secrets[0]! }),
+    machine: PAYMENT_MACHINE,
+    store: new MemoryStore(),
+    log: 'new',
+    transport: {
+      start(receive) {
+        for (let i = 0; i < 20; i++) receive(1, long);
+      },
+      send: () => {},
+      stop: () => {},
+    },
+    onOutput(output) {
+      for (const event of output) if (event.type === 'refused') refusals.push(event.code);
+    },
+  });
+  await host.close();
+  // Seven messages fit, and the replica refuses each of them as malformed.
+  expect(refusals.map((code) => code === 'NODE_INBOX_FULL')).toEqual([true, ...Array(7).fill(false)]);
 });

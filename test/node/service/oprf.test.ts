@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
+import { type Clock, nodeClock } from '../../../src/host/clock.js';
 import { Node } from '../../../src/node/host/node.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';

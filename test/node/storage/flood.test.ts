@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
-import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/node/host/inbox.js';
 import { Node } from '../../../src/node/host/node.js';
 import type { FileSystem } from '../../../src/node/storage/file-system.js';
 import { BankStore } from '../../../src/node/storage/store.js';

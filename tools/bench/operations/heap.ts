@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { type Clock, nodeClock } from '../../../src/node/host/clock.js';
+import { type Clock, nodeClock } from '../../../src/host/clock.js';
 import { localTransports } from '../../../src/node/replication/local-transports.js';
 import { ReplicaHost } from '../../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';

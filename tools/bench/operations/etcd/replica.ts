@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
-import { type Clock, nodeClock } from '../../../../src/node/host/clock.js';
+import { type Clock, nodeClock } from '../../../../src/host/clock.js';
 import { ReplicaHost } from '../../../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../../../src/node/sqlite/index.js';
 import { tlsTransport } from '../../../../src/node/transport/tls.js';
