@@ -307,8 +307,9 @@ function baselineLines(report: Report): string[] {
       : `${comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast')} (${byteSize(compressedBytes)})`;
   const bound = ratio(bytes.total, lowerBoundBytes ?? 0);
   const withOprf = comparedWithOprf(report);
+  const scope = withOprf === null ? '' : 'without the OPRF, ';
   return [
-    ...(saving === null ? [] : [`${saving} (${byteSize(naive.bytes)})`, compressed]),
+    ...(saving === null ? [] : [`${scope}${saving} (${byteSize(naive.bytes)})`, compressed]),
     ...(bound === null ? [] : [`${bound} the lower bound (${byteSize(lowerBoundBytes!)})`]),
     ...(withOprf === null ? [] : [withOprf]),
   ];

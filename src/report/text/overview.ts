@@ -197,7 +197,7 @@ function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, comma
   const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
   if (reconcileCalls > 0) {
     const skipped = keys.disputed - reconcileCalls;
-    const rest = `Another ${grouped(skipped)} stayed closed or turned out not to exist.`;
+    const rest = `Another ${grouped(skipped)} did not reach it: they were voted out or not disclosed.`;
     return [`${ran} without a clear majority.`, ...(skipped > 0 ? [rest] : [])];
   }
   if (keys.disputed > 0) return [`${ran}, because no disputed record was opened.`];

@@ -114,7 +114,7 @@ describe('the answer on agreement', () => {
   it('accounts for the disputed keys that did not reach the reconcile function', () => {
     const detailsOf = (disputed: number) =>
       answersOf(report({ reconcileCalls: 47, keys: counts({ disputed }) })).agreement.details.join(' ');
-    expect(detailsOf(56)).toMatch(/ran on 47 keys.*Another 9 stayed closed/);
+    expect(detailsOf(56)).toMatch(/ran on 47 keys.*Another 9 did not reach it/);
     expect(detailsOf(47)).not.toContain('Another');
   });
 
