@@ -10,7 +10,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * (RFC 9162) in COSE Receipts (RFC 9942) that a quorum signed, so the seal itself is not needed.
  *
  * A valid receipt may say that its key is absent or undecided, and may be of any epoch. Check `key`, `epoch`, `claim.state` and
- * `dryRun` yourself. An undecided key is identified by only 64 bits.
+ * `dryRun` yourself. An undecided key is identified by only 63 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
  * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or a bank returned
