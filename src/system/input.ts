@@ -1,5 +1,14 @@
 // Reads input files, with a bound on their size and errors that name the file.
-import { accessSync, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  openSync,
+  readFileSync,
+  readSync,
+  statSync,
+} from 'node:fs';
 import { inputError, systemReason } from './errors.js';
 import { findSyntaxError } from './json-position.js';
 
@@ -139,8 +148,8 @@ export function readJsonText(
  * @throws `INPUT_UNREADABLE`
  */
 export function expectPermissions(path: string, kind: 'secret' | 'trusted'): void {
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (!stats || process.platform === 'win32') return;
+  if (!existsSync(path) || process.platform === 'win32') return;
+  const stats = statSync(path);
   const isProvidedByRoot = stats.uid === 0 && process.geteuid!() !== 0;
   const forbidden = kind === 'trusted' ? 0o002 : isProvidedByRoot ? 0o027 : 0o077;
   if ((stats.mode & forbidden) === 0) return;

@@ -95,6 +95,7 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
   let current: BankSecrets | null = null;
   try {
     if (old !== undefined) current = await open(old);
+    if (current) expectSameKind(current, next);
     const request = rotationRequest(manifest, bank, next, current, suite, flags.newKey);
     const folder = new RotationFolder(
       { folder: path, shares },
@@ -110,6 +111,16 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
     current?.erase();
     next.erase();
   }
+}
+
+/** Refuses a rotation into or out of a token, because the running node has either a password or a PIN. */
+function expectSameKind(current: BankSecrets, next: BankSecrets): void {
+  if (current.hasTokenKey === next.hasTokenKey) return;
+  usageError(
+    current.hasTokenKey
+      ? 'only the current keys are in a token, so the node could not open the new ones: put them there with `concordat token enrol`'
+      : 'only the new keys are in a token, so the node could not open them: first put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile',
+  );
 }
 
 /** Approves a request, if it has the fingerprint that the operator received from the requesting bank. */

@@ -1,10 +1,10 @@
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import { expectKeystore, findPin, type UnlockOptions } from '../../node/keys/keystore.js';
+import { expectKeystore, findPin, PIN_VARIABLE, type UnlockOptions } from '../../node/keys/keystore.js';
 import { enrolInToken, openTokenKeystore, readTokenKeystore } from '../../node/pkcs11/token-keystore.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
@@ -13,7 +13,7 @@ import { expectPermissions, readJson } from '../../system/input.js';
 import { expectNew, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { addUnlockOptions, newKeystore, openKeystore, pinFileOption, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
-import { type JsonFlag, printLines, printPage } from '../output.js';
+import { type JsonFlag, printLines, printPage, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
 interface EnrolFlags extends JsonFlag, UnlockOptions {
@@ -47,14 +47,16 @@ export function define(command: Command): void {
         wholeNumber(MIN_KEYSTORE_COST, MAX_KEYSTORE_COST),
       )
       .option('--json', 'print the result as JSON'),
-  ).action(enrol);
+  ).action((file: string, flags: EnrolFlags) => withJsonFailure(flags, () => enrol(file, flags)));
   command
     .command('login')
     .description('Try the PIN, even after a wrong one, and test that the token has the keys.')
     .argument('<keystore>', 'the bank’s token keystore')
     .addOption(pinFileOption())
     .option('--json', 'print the result as JSON')
-    .action(logIn);
+    .action((file: string, flags: JsonFlag & UnlockOptions) =>
+      withJsonFailure(flags, () => logIn(file, flags)),
+    );
 }
 
 async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
@@ -62,6 +64,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const module = resolve(flags.module);
   if (flags.kdfCost !== undefined && !flags.new) usageError('--kdf-cost requires --new');
   if (resolve(backup) === resolve(keystore)) usageError('--backup must be another file than the keystore');
+  if (!existsSync(module)) inputError(flags.module, 'there is no such file');
   expectPermissions(module, 'trusted');
   expectNew(backup);
   if (flags.new) asOutput(keystore, () => mkdirSync(dirname(keystore), { recursive: true, mode: 0o700 }));
@@ -72,7 +75,9 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const identity = toHex(secrets.publicIdentity());
   try {
     const pin = await findPin(flags.pinFile, keystoreTerminal);
-    const text = jsonText(await enrolInToken(secrets, { module, label, pin, force: true }));
+    // After a wrong PIN, only a typed one is tried. A script that repeats this command would otherwise lock the token.
+    const isTyped = flags.pinFile === undefined && !process.env[PIN_VARIABLE];
+    const text = jsonText(await enrolInToken(secrets, { module, label, pin, force: isTyped }));
     // The backup is durable first, because a token cannot give the keys back.
     writeNewFiles([{ path: backup, text: created?.text ?? jsonText(readJson(keystore)), mode: SECRET_FILE }]);
     replaceFile(keystore, text, { mode: SECRET_FILE });

@@ -166,7 +166,7 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
   if (!force && (wasWrong || refusedLogins.has(login)))
     fail(
       { code: 'TOKEN_PIN_NOT_TRIED' },
-      `the last PIN for the token "${label}" was wrong, so none is tried: correct it, and run \`concordat token login\``,
+      `the last PIN for the token "${label}" was wrong, so none is tried: correct it, and run \`concordat token login\`, or type it at the prompt of \`concordat token enrol\``,
     );
   try {
     library.C_Login(session, CKU_USER, pin);

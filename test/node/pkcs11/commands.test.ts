@@ -61,7 +61,7 @@ beforeAll(() => {
   const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
   world.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
   world.write('export.csv', 'account,balance\n1,10\n2,20\n');
-  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps']);
+  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script']);
 });
 
 afterAll(() => {
@@ -80,22 +80,51 @@ it('a missing package is named in one line', async () => {
   expect(run.output).toBe('concordat: a token needs a package: npm install pkcs11js@2.1.6\n');
 });
 
-it.skipIf(!hasSoftHsm)('the steps of a setup take a token keystore', async () => {
-  mkdirSync(world.at('steps'));
-  const step = (line: string, bank = '') => must(line, bank, 'steps');
-  const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
-  await step(
-    `token enrol --new a.keystore.json --module $MODULE --label steps --pin-file ../pin --backup a.backup.json --kdf-cost 10`,
-  );
-  await step(`keygen --profile shared ${unlock}`, 'a');
-  await step('keygen --profile shared --id b --kdf-cost 10');
-  await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
-  const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
-  for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
-  for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
-  await step(`manifest ${reveals} a.signature.json b.signature.json`);
-  expect(world.json('steps/manifest.json').banks).toHaveLength(2);
+it.each(['absent.so', 'pin/absent.so'])(
+  'a library %s that does not exist is unreadable input',
+  async (module) => {
+    const line = ENROL_NEW.replace('$MODULE', module);
+    expect(refusal(await concordat(world.path, ...wordsOf(line, 'x')), 2)).toContain('no such file');
+  },
+);
+
+it.skipIf(!hasSoftHsm)('a script that repeats an enrolment tries a wrong PIN only once', async () => {
+  world.secret('wrong-pin', '000000');
+  const words = wordsOf(`${ENROL_NEW.replace('file pin', 'file wrong-pin')} --kdf-cost 10`, 'script');
+  for (const reason of ['CKR_PIN_INCORRECT', 'so none is tried'])
+    expect(refusal(await concordat(world.path, ...words), 2)).toContain(reason);
 });
+
+it.skipIf(!hasSoftHsm)(
+  'the steps of a setup take a token keystore, and a rotation keeps its kind',
+  async () => {
+    mkdirSync(world.at('steps'));
+    const step = (line: string, bank = '') => must(line, bank, 'steps');
+    const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
+    await step(
+      `token enrol --new a.keystore.json --module $MODULE --label steps --pin-file ../pin --backup a.backup.json --kdf-cost 10`,
+    );
+    await step(`keygen --profile shared ${unlock}`, 'a');
+    await step('keygen --profile shared --id b --kdf-cost 10');
+    await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
+    const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
+    for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
+    for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
+    await step(`manifest ${reveals} a.signature.json b.signature.json`);
+    expect(world.json('steps/manifest.json').banks).toHaveLength(2);
+
+    for (const [bank, other, reason] of [
+      ['a', 'b', 'only the current keys are in a token'],
+      ['b', 'a', 'only the new keys are in a token'],
+    ]) {
+      const words = wordsOf(
+        `rotate start rotation --bank ${bank} --old ${bank}.keystore.json ${unlock}`,
+        other,
+      );
+      expect(refusal(await concordat(world.at('steps'), ...words), 2)).toContain(reason);
+    }
+  },
+);
 
 describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', { timeout: 400_000 }, () => {
   const OTHERS = ['south', 'east', 'west'];
