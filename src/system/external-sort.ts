@@ -7,14 +7,14 @@ import { asOutput, outputError } from './errors.js';
 import { SECRET_FILE, temporaryBeside } from './output.js';
 
 /** The number of bytes that are sorted in memory at a time. */
-const RUN_BYTES = 2 ** 23;
-/** The number of bytes of a run that are written and read together. A merge holds one such block of each run. */
+const BATCH_BYTES = 2 ** 23;
+/** The number of bytes of a batch that are written and read together. A merge holds one such block of each batch. */
 const BLOCK_BYTES = 2 ** 16;
 /** The number of texts that are taken in between two pauses. */
 const TEXTS_PER_STEP = 4096;
 /** An entry is the lengths of its key and its text, in four bytes each, followed by both. */
 const HEADER = 8;
-/** An upper bound on the offsets of the entries of a run. */
+/** An upper bound on the offsets of the entries of a batch. */
 const OFFSETS = 2 ** 29;
 
 /** A text in UTF-8 with the key by which it is sorted. Both are copied before the next one is taken. */
@@ -24,25 +24,25 @@ export interface KeyedText {
 }
 
 /**
- * Yields the texts in ascending order of the bytes of their keys, joined into pieces of about 64 kB. Beyond `runBytes`
- * bytes, sorted runs go to a file in the system's temporary folder. The file has no name while it is in use, so not
+ * Yields the texts in ascending order of the bytes of their keys, joined into pieces of about 64 kB. Beyond `batchBytes`
+ * bytes, sorted batches go to a file in the system's temporary folder. The file has no name while it is in use, so not
  * even a crash leaves it behind. While the texts are being taken, an empty piece now and then lets the caller pause.
  * @throws `OUTPUT_FAILED` if that file cannot be written or read
  */
-export function* sortTexts(texts: Iterable<KeyedText>, runBytes = RUN_BYTES): Generator<string> {
-  const runs: Iterator<Buffer>[] = [];
-  const run = new Run();
-  let file: RunFile | null = null;
+export function* sortTexts(texts: Iterable<KeyedText>, batchBytes = BATCH_BYTES): Generator<string> {
+  const batches: Iterator<Buffer>[] = [];
+  const batch = new Batch();
+  let file: BatchFile | null = null;
   let count = 0;
   try {
     for (const text of texts) {
-      run.add(text);
+      batch.add(text);
       if (++count % TEXTS_PER_STEP === 0) yield '';
-      if (run.size < runBytes) continue;
-      file ??= new RunFile();
-      runs.push(file.write(run.drain()));
+      if (batch.size < batchBytes) continue;
+      file ??= new BatchFile();
+      batches.push(file.write(batch.drain()));
     }
-    yield* merge([...runs, run.drain()]);
+    yield* merge([...batches, batch.drain()]);
   } finally {
     file?.close();
   }
@@ -119,7 +119,7 @@ function sortEntries(bytes: Buffer, starts: readonly number[]): Float64Array {
 }
 
 /** The entries that wait to be sorted. */
-class Run {
+class Batch {
   readonly #entries = new Appender();
   #starts: number[] = [];
 
@@ -138,7 +138,7 @@ class Run {
     this.#starts.push(at);
   }
 
-  /** Empties the run, and yields its sorted entries in blocks. A block is valid until the next one is taken. */
+  /** Empties the batch, and yields its sorted entries in blocks. A block is valid until the next one is taken. */
   *drain(): Generator<Buffer> {
     const bytes = this.#entries.drain();
     const starts = sortEntries(bytes, this.#starts);
@@ -152,7 +152,7 @@ class Run {
   }
 }
 
-/** The least entry of a sorted run that has not been merged yet. */
+/** The least entry of a sorted batch that has not been merged yet. */
 interface Cursor {
   readonly blocks: Iterator<Buffer>;
   block: Buffer;
@@ -161,9 +161,9 @@ interface Cursor {
 
 const compareCursors = (a: Cursor, b: Cursor): number => compareKeys(a.block, a.at, b.block, b.at);
 
-/** Merges sorted runs through a binary heap of their cursors, and yields the texts in pieces. */
-function* merge(runs: readonly Iterator<Buffer>[]): Generator<string> {
-  const heap = runs
+/** Merges sorted batches through a binary heap of their cursors, and yields the texts in pieces. */
+function* merge(batches: readonly Iterator<Buffer>[]): Generator<string> {
+  const heap = batches
     .map((blocks): Cursor => ({ blocks, block: blocks.next().value, at: 0 }))
     .filter(({ block }) => block !== undefined)
     .sort(compareCursors);
@@ -183,7 +183,7 @@ function* merge(runs: readonly Iterator<Buffer>[]): Generator<string> {
   if (piece.size > 0) yield piece.drain().toString();
 }
 
-/** Moves a cursor to the next block of its run, and returns whether there is one. */
+/** Moves a cursor to the next block of its batch, and returns whether there is one. */
 function readBlock(cursor: Cursor): boolean {
   const next = cursor.blocks.next();
   if (next.done) return false;
@@ -203,8 +203,8 @@ function siftDown(heap: Cursor[]): void {
   }
 }
 
-/** A temporary file of sorted runs. */
-class RunFile {
+/** A temporary file of sorted batches. */
+class BatchFile {
   readonly #path = temporaryBeside(join(tmpdir(), 'concordat-sort'));
   readonly #file = asOutput(this.#path, () => openSync(this.#path, 'wx+', SECRET_FILE));
   #size = 0;
@@ -213,7 +213,7 @@ class RunFile {
     rmSync(this.#path);
   }
 
-  /** Appends a run, and returns a generator that reads it back. A block is valid until the next one is taken. */
+  /** Appends a batch, and returns a generator that reads it back. A block is valid until the next one is taken. */
   write(blocks: Iterable<Buffer>): Generator<Buffer> {
     const start = this.#size;
     const lengths: number[] = [];

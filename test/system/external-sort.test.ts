@@ -24,9 +24,9 @@ describe('sortTexts', () => {
       size: 'medium',
     });
     fc.assert(
-      fc.property(texts, fc.integer({ min: 1, max: 200 }), (each, runBytes) => {
+      fc.property(texts, fc.integer({ min: 1, max: 200 }), (each, batchBytes) => {
         const sorted = each.toSorted((a, b) => Buffer.compare(a.key, b.key));
-        expect(joined(sortTexts(each, runBytes))).toBe(
+        expect(joined(sortTexts(each, batchBytes))).toBe(
           Buffer.concat(sorted.map((one) => one.text)).toString(),
         );
       }),

@@ -11,10 +11,10 @@ import type { BaseState } from './layout.js';
 import { AT, copyAt, digestAt, isRow, MAX_LEAF_BYTES, writeUint32 } from './leaf.js';
 import { LEAF_STATE } from './opening.js';
 
-/** The digest of the changes is chained over runs of at least this many bytes. */
-const RUN_BYTES = 2 ** 15;
-/** Holds one run while it is hashed. */
-const run = new Uint8Array(RUN_BYTES + MAX_LEAF_BYTES);
+/** The digest of the changes is chained over batches of at least this many bytes. */
+const BATCH_BYTES = 2 ** 15;
+/** Holds one batch while it is hashed. */
+const batch = new Uint8Array(BATCH_BYTES + MAX_LEAF_BYTES);
 /** Leaves are cut from buffers of this length, because allocating each one takes as long as hashing it. */
 const SLAB_BYTES = 2 ** 13;
 
@@ -32,13 +32,13 @@ function expectThat(condition: boolean, rule: string): void {
 export function nextSecret(parent: BaseState, { salt, records, removed, suspended }: ChangeSet): Uint8Array {
   let digest: Uint8Array = new Uint8Array(0);
   let length = 0;
-  const endRun = (): void => {
-    digest = hash('base-secret', digest, run.subarray(0, length));
+  const endBatch = (): void => {
+    digest = hash('base-secret', digest, batch.subarray(0, length));
     length = 0;
   };
   const addNumber = (number: number): void => {
-    if (length >= RUN_BYTES) endRun();
-    writeUint32(number, run, length);
+    if (length >= BATCH_BYTES) endBatch();
+    writeUint32(number, batch, length);
     length += 4;
   };
   for (const numbers of [removed, suspended]) {
@@ -47,11 +47,11 @@ export function nextSecret(parent: BaseState, { salt, records, removed, suspende
   }
   for (const { keyDigest, bytes } of records) {
     addNumber(bytes.length);
-    run.set(keyDigest, length);
-    run.set(bytes, length + HASH_LENGTH);
+    batch.set(keyDigest, length);
+    batch.set(bytes, length + HASH_LENGTH);
     length += HASH_LENGTH + bytes.length;
   }
-  endRun();
+  endBatch();
   return hash('base-secret', salt, parent.secret, parent.root, digest);
 }
 
@@ -103,7 +103,7 @@ function removeRows(writer: BaseWriter, removed: ChangeSet['removed']): void {
     writer.set(number, tombstone);
   }
   writer.flushIndexes();
-  // The remaining leaf before a run of removed keys takes the next key of the last of them, which is the greatest.
+  // The remaining leaf before a sequence of removed keys takes the next key of the last of them, which is the greatest.
   for (let at = 0; at < keys.length; at += HASH_LENGTH) {
     const before = writer.floor(digestAt(keys, at));
     const next = digestAt(nextKeys, at);

@@ -94,19 +94,19 @@ export class PagedBaseStore implements BaseStore {
       return write();
     };
     // Scattered leaves come one by one, and each transaction waits for the disk, so they are staged together.
-    const runs: { readonly from: number; readonly leaves: readonly Uint8Array[] }[] = [];
+    const ranges: { readonly from: number; readonly leaves: readonly Uint8Array[] }[] = [];
     let bytes = 0;
     const stage = (): void => {
       pages.transaction(() => {
-        for (const { from, leaves } of runs) this.#stage(from, leaves);
+        for (const { from, leaves } of ranges) this.#stage(from, leaves);
       });
-      runs.length = 0;
+      ranges.length = 0;
       bytes = 0;
     };
     const receiver: BaseReceiver = {
       add: (from, leaves) =>
         whileCurrent(() => {
-          runs.push({ from, leaves });
+          ranges.push({ from, leaves });
           for (const leaf of leaves) bytes += leaf.length;
           if (bytes >= STAGED_BYTES) stage();
         }),
