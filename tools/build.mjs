@@ -10,15 +10,19 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, posix, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
+import { bundledPackages, licenceOf } from './licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
 /** Entries of dist/ that have no source in src/: the bundles, the list for npm, and the lock of tests that build. */
 const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building', '.npmignore']);
+
+/** The sources whose packages are bundled into their output. Installed whole, those packages would take 5.8 MB. */
+const WITH_PACKAGES = ['src/node/operator/router.ts', 'src/node/operator/metrics.ts'];
 
 /** The files outside src/ and tools/ on which the output depends. The lock file stands for the installed packages. */
 const SETTINGS = ['LICENSE', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
@@ -84,7 +88,7 @@ async function emitJavaScript() {
   const sources = filesIn('src');
   await build({
     absWorkingDir: ROOT,
-    entryPoints: sources,
+    entryPoints: sources.filter((source) => !WITH_PACKAGES.includes(source)),
     outbase: 'src',
     outdir: 'dist',
     // The scripts that report pages embed are shipped as they are written.
@@ -95,9 +99,36 @@ async function emitJavaScript() {
     tsconfig: 'tsconfig.build.json',
     logLevel: 'error',
   });
+  await Promise.all(WITH_PACKAGES.map(emitWithPackages));
   removeStaleOutput('');
   // This import is dynamic because the bundler's script imports from dist/.
   await import('./playground/build.mjs');
+}
+
+/** Compiles one source together with the packages that it imports, and their licences. */
+async function emitWithPackages(source) {
+  const keepImport = ({ path, importer }) => {
+    if (isBuiltin(path)) return { path: path.replace(/^(node:)?/, 'node:'), external: true };
+    return importer === join(ROOT, source) && path.startsWith('.') ? { path, external: true } : null;
+  };
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: ROOT,
+    entryPoints: [source],
+    outbase: 'src',
+    outdir: 'dist',
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'es2023',
+    plugins: [{ name: 'packages-only', setup: ({ onResolve }) => onResolve({ filter: /./ }, keepImport) }],
+    // CommonJS packages load the modules of Node.js with `require`.
+    banner: { js: 'const require = (name) => process.getBuiltinModule(name);' },
+    metafile: true,
+    write: false,
+    logLevel: 'error',
+  });
+  const [{ path, text }] = outputFiles;
+  writeFileSync(path, `/*!\n${bundledPackages(metafile).map(licenceOf).join('\n')}*/\n${text}`);
 }
 
 function emitDeclarations() {

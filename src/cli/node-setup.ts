@@ -12,10 +12,8 @@ import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
-import { needsLog } from '../matching/period/machine.js';
 import { inspectNode } from '../node/jobs/inspect.js';
-import { createMatchingStore } from '../node/matching/store.js';
-import { expectCanSucceed, isMatching } from '../node/matching/terms.js';
+import { expectCanSucceed, genesisConfiguration, kindOf } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
 import { readProgress } from '../node/reconciliation/result-writer.js';
 import { loadMachine, markReplicaNew } from '../node/replication/node-replication.js';
@@ -31,16 +29,15 @@ import {
   storeFolder,
   strictSection,
 } from '../node/service/config.js';
+import type { NodeSetup } from '../node/service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
   epochsWith,
-  genesisConfiguration,
   latestConfiguration,
   nextConfiguration,
   reconfigurationFile,
 } from '../node/service/reconfiguration.js';
-import type { NodeSetup } from '../node/service/types.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
@@ -245,11 +242,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const { roles, ceremony } = terms;
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
-  if (isMatching(schema)) {
-    if (terms.replication?.machine)
-      usageError(`${file}: leave out "replication.machine": matching runs its own state machine`);
-    if (needsLog({ size: ids.length })) loadSqlite();
-  }
+  await kindOf(schema).expectNodeTerms?.(terms, ids.length, file);
   const machine = terms.replication?.machine && beside(terms.replication.machine);
   if (machine) {
     loadSqlite();
@@ -283,8 +276,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
 /** Returns the schema of partition 0 under the member `partitions` of consortium.json. */
 function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSchema>, file: string): Schema {
   const { partitions } = terms;
-  if (!terms.schema || isMatching(whole))
-    usageError(`${file}: "partitions" needs a schema without "matching"`);
+  if (!kindOf(whole).takesPartitions) usageError(`${file}: "partitions" needs a schema without "matching"`);
   if (terms.replication)
     usageError(
       `${file}: "partitions" excludes "replication", because each partition would have a log of its own`,
@@ -322,7 +314,8 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
           ? '--machine: the consortium has no replicated log'
           : '--machine is required: the consortium has a replicated log',
       );
-    if (flags.data && !inForce.manifest.hasTable) usageError('--data: the consortium runs no epochs');
+    if (flags.data && !kindOf(inForce.manifest.schema).takesRecords)
+      usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
     showPrivacyNotice({ ...terms.agreed, banks: ids });
     const manifest = await withComplaintFile(exchange, () =>
@@ -436,8 +429,7 @@ class NewNodeFolder {
     const config = this.#config;
     await this.#writeNode(config, flags, inForce, agreed, reconfigurations);
     const ids = previous ? 'both ids' : 'the id';
-    const matches = isMatching(manifest.schema);
-    const lacksRecords = !data && (matches || (manifest.hasTable && (agreed.epochs || !agreed.replication)));
+    const lacksRecords = !data && kindOf(manifest.schema).needsRecords(agreed);
     const options = [lacksRecords && 'records', agreed.transport === 'custom' && 'transport'].filter(Boolean);
     const start =
       options.length > 0
@@ -494,11 +486,8 @@ class NewNodeFolder {
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
     await store.close();
     const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
-    const matches = isMatching(manifest.schema);
-    if (isFirstAttempt && matches)
-      await createMatchingStore({ directory: join(path, 'state'), manifest, bank });
-    if (isFirstAttempt && (agreed.replication || (matches && needsLog(manifest))))
-      markReplicaNew(join(path, 'state'));
+    if (isFirstAttempt) await kindOf(manifest.schema).createState?.(join(path, 'state'), manifest, bank);
+    if (isFirstAttempt && agreed.replication) markReplicaNew(join(path, 'state'));
     for (const [i, { chain }] of later.entries())
       writeOnce(
         reconfigurationFile(join(path, 'successors'), chain.epoch),
@@ -566,7 +555,7 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
     expectCanSucceed(consortium.manifest.schema);
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
     if (!isChanged(consortium)) {
-      const epoch = firstEpochOf(consortium, flags.epoch);
+      const epoch = kindOf(consortium.manifest.schema).succession.firstEpoch(consortium, flags.epoch);
       const manifest = await signSuccessor(setup, change, { ...flags, exchange, epoch }, fingerprint);
       setup.keyring.erase();
       inForce = await awaitSwitch(setup, manifest, epoch);
@@ -583,15 +572,6 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
     advice = `send ${admissionFile(exchange)} to ${change.bank}, which then starts its node`;
   }
   printConsortium(flags, inForce, { bank: config.bank, config: flags.config }, advice);
-}
-
-/** Returns the successor's first epoch. A consortium without a table has no epochs, and only numbers its manifests. */
-function firstEpochOf({ manifest, chain }: ConsortiumConfiguration, given: number | undefined): number {
-  if (manifest.hasTable) return given ?? usageError('--epoch is required: the consortium runs epochs');
-  const next = chain.epoch + 1;
-  if ((given ?? next) !== next)
-    usageError(`leave out --epoch: without a table, the next manifest has the number ${next}`);
-  return next;
 }
 
 /** Checks a change, invites an added bank, and runs the three rounds. Returns the successor manifest. */
@@ -673,7 +653,7 @@ async function awaitSwitch(
     document,
     'it is the consent to another manifest from that epoch; choose a later --epoch',
   );
-  const condition = consortium.manifest.hasTable ? `epoch ${epoch - 1} is sealed` : 'a quorum has consented';
+  const condition = kindOf(consortium.manifest.schema).succession.describeSwitch(epoch);
   warn(`waiting for the node to switch to the new manifest, which it does when ${condition}`);
   for (; ; await sleep(POLL_MS)) {
     // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.

@@ -4,7 +4,7 @@
 
 import { Option } from 'commander';
 import * as v from 'valibot';
-import type { SettingName, Settings, Spelling } from '../node/setup/terms.js';
+import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
 import { integerIn } from '../protocol/config/document-shapes.js';
 import {
   DEFAULT_PARAMETERS,

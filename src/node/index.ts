@@ -46,7 +46,6 @@ export type {
   PeriodResult,
   PeriodRows,
 } from './matching/period-types.js';
-export type { RecordsRequest } from './reconciliation/record-reader.js';
 export type { HostedDecision, VoteOptions } from './replication/decision-host.js';
 export { localTransport } from './replication/local-transports.js';
 export type { LinkSource, MemberOptions } from './replication/membership.js';
@@ -64,6 +63,7 @@ export {
 export type { BankError } from './service/bank-error.js';
 export type { ConfigProblem } from './service/config.js';
 export type { LogFields, Logger } from './service/logger.js';
+export type { RecordsRequest } from './service/records-function.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
 export { openBaseStore, type StoredBases } from './storage/base-store.js';
 export type { LinkLimits } from './transport/limits.js';

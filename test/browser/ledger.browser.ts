@@ -4,8 +4,10 @@ import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Ledger } from '../../src/node/ledger/ledger.js';
+import { periodsPanel } from '../../src/node/matching/periods-panel.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
+import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
 import { twoDesks } from '../node/ledger/matching-fixture.js';
 
@@ -22,6 +24,11 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     port: 0,
     token,
     monitor,
+    panels: [
+      ledger.rules
+        ? periodsPanel(monitor, () => null)
+        : epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
+    ],
     ledger,
     results: at('results'),
     requestEpoch: () => ({ epoch: 5 }),

@@ -2,13 +2,14 @@
 // parts of Chart.js that report pages embed into dist/report/html/chart-library.js.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { html } from '../../dist/report/html/html.js';
 import { DARK, LIGHT } from '../../dist/report/html/style.js';
 import { importTypeScript } from '../import-typescript.mjs';
+import { bundledPackages, licenceOf } from '../licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const { BODY } = await importTypeScript(join(ROOT, 'tools/playground/page/markup.ts'));
@@ -28,21 +29,9 @@ async function bundle(entry) {
     write: false,
     logLevel: 'error',
   });
-  const packages = Object.keys(Object.values(metafile.outputs)[0].inputs)
-    .flatMap((input) => /^[^(]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? [])
-    .map((folder) => resolve(ROOT, folder));
   const [{ text }] = outputFiles;
   assert(!/<\/?script|<\/style/i.test(text), `${entry} cannot be inlined in a page`);
-  return { text, packages: [...new Set(packages)] };
-}
-
-function licenceOf(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-  return `${name} ${version}\n\n${file ? readFileSync(join(folder, file), 'utf8') : license}`.replaceAll(
-    '\r',
-    '',
-  );
+  return { text, packages: bundledPackages(metafile) };
 }
 
 const preformatted = (text) =>

@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { ownIndex } from '../../node/host/own-keys.js';
+import { genesisConfiguration } from '../../node/jobs/registry.js';
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node/ledger/export.js';
@@ -12,11 +13,7 @@ import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
 import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
 import { ledgerOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
-import {
-  genesisConfiguration,
-  latestConfiguration,
-  readManifestFile,
-} from '../../node/service/reconfiguration.js';
+import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/terminal/layout.js';

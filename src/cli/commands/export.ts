@@ -5,12 +5,12 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { countRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
+import { genesisConfiguration } from '../../node/jobs/registry.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { latestListFile, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { readConfig } from '../../node/service/config.js';
 import {
   configurationAt,
-  genesisConfiguration,
   latestConfiguration,
   readManifestFile,
 } from '../../node/service/reconfiguration.js';

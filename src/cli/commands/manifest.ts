@@ -3,16 +3,11 @@ import { type Command, Option } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Settings } from '../../node/service/consortium-rules.js';
 import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
-import {
-  banksOfOtherProfile,
-  proofTerms,
-  proposedTerms,
-  readTableSchema,
-  type Settings,
-} from '../../node/setup/terms.js';
+import { banksOfOtherProfile, proofTerms, proposedTerms, readTableSchema } from '../../node/setup/terms.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type ManifestProposal, proposalDigest } from '../../protocol/config/manifest-proposal.js';
 import { privacyNotice } from '../../protocol/config/profile.js';

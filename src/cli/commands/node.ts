@@ -4,7 +4,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RunningBank } from '../../node/bank/running-bank.js';
 import { inspectNode } from '../../node/jobs/inspect.js';
-import { isMatching } from '../../node/matching/terms.js';
+import { kindOf } from '../../node/jobs/registry.js';
 import type { BankError } from '../../node/service/bank-error.js';
 import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
 import { cronSchedule } from '../../node/service/schedule.js';
@@ -73,7 +73,7 @@ async function checkNode(flags: NodeFlags): Promise<void> {
   const { bank, epochs } = setup.config;
   const consortiumId = toHex(setup.consortium.manifest.consortiumId);
   const next: string | null = new Date(cronSchedule(epochs, Date.now()).next).toJSON();
-  const unit = isMatching(setup.consortium.manifest.schema) ? 'period' : 'epoch';
+  const { unit } = kindOf(setup.consortium.manifest.schema);
   const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next ${unit} scheduled for ${next}` : 'no schedule'}`;
   printLines(flags, { valid: true, mistakes, bank, consortiumId, next }, [line]);
 }

@@ -2,10 +2,9 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { expectCanSucceed, genesisConfiguration } from '../../node/jobs/registry.js';
 import { keystoreOpener, type UnlockOptions } from '../../node/keys/keystore.js';
-import { expectCanSucceed } from '../../node/matching/terms.js';
 import {
-  genesisConfiguration,
   latestConfiguration,
   readManifestFile,
   reconfigurationFile,

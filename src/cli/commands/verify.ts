@@ -3,12 +3,9 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { genesisConfiguration } from '../../node/jobs/registry.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
-import {
-  type ConsortiumConfiguration,
-  genesisConfiguration,
-  latestConfiguration,
-} from '../../node/service/reconfiguration.js';
+import { type ConsortiumConfiguration, latestConfiguration } from '../../node/service/reconfiguration.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { DEALING_FAULTS } from '../../protocol/oprf/dkg/messages.js';

@@ -20,7 +20,6 @@ import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
 import { DIFFERENCES_FILE, readDifferences } from '../reconciliation/differences-file.js';
-import { expectSchema } from '../reconciliation/record-reader.js';
 import {
   type ListFile,
   openResultFolder,
@@ -28,8 +27,9 @@ import {
   streamResultFolder,
 } from '../reconciliation/stored-result.js';
 import { bankError } from '../service/bank-error.js';
+import type { NodeSetup } from '../service/job.js';
 import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
-import type { NodeSetup } from '../service/types.js';
+import { expectSchema } from '../service/records-function.js';
 import type { EpochResult } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });

@@ -15,20 +15,22 @@ import { asOutput, usageError } from '../../system/errors.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import { inspectNode } from '../jobs/inspect.js';
 import type { KeystoreTerminal } from '../keys/keystore.js';
+import { MatchingJob } from '../matching/job.js';
 import { nextPeriod, periodReceipt } from '../matching/period-store.js';
-import { isMatching } from '../matching/terms.js';
 import { readToken } from '../operator/access.js';
-import { type OperatorServer, serveOperator } from '../operator/server.js';
-import { expectSchema } from '../reconciliation/record-reader.js';
+import type { OperatorServer } from '../operator/server.js';
+import { ReconciliationJob } from '../reconciliation/job.js';
 import { ledgerOf } from '../reconciliation/result-writer.js';
 import { MAX_SIGNATURE_WAIT_MS } from '../reconciliation/root-signature-collector.js';
+import { ReplicationJob } from '../replication/job.js';
 import type { ReplicationAccess } from '../replication/replication-api.js';
 import { decisionCalls, logCalls } from '../replication/replication-calls.js';
 import { bankError } from '../service/bank-error.js';
 import { formatProblem, parseHostPort, storeFolder } from '../service/config.js';
+import type { Job, NodeSetup } from '../service/job.js';
 import { errorFields, NodeLog } from '../service/logger.js';
+import { expectSchema } from '../service/records-function.js';
 import { NodeService, type ServiceOptions } from '../service/service.js';
-import type { NodeSetup } from '../service/types.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { expectOptions } from './options.js';
@@ -57,11 +59,11 @@ export class RunningBank implements BankHandle {
   readonly decisions: BankHandle['decisions'];
   readonly periods: BankHandle['periods'] = {
     request: async ({ signal } = {}) => {
-      this.#expectKind('periods');
+      this.#expectPeriods();
       return this.#request(signal);
     },
     results: ({ after, signal } = {}) => {
-      this.#expectKind('periods');
+      this.#expectPeriods();
       if (after !== undefined) expectEpoch('after', after, -1, 'a period');
       return this.#resultsAfter(
         after,
@@ -71,7 +73,7 @@ export class RunningBank implements BankHandle {
       );
     },
     receipt: async ({ period, match }) => {
-      this.#expectKind('periods');
+      this.#expectPeriods();
       expectEpoch('period', period, 1, 'a period');
       expectEpoch('match', match, 1, 'a match');
       return periodReceipt(this.setup, period, match);
@@ -124,14 +126,14 @@ export class RunningBank implements BankHandle {
       expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
       if (!setup.config.data && (command.once || command.until !== undefined))
         usageError(`--once and --until request epochs, which need "data" in ${config}`);
-      if (rules && isMatching(setup.consortium.manifest.schema))
-        usageError('rules decide disputed keys of a shared table, and have no effect on matching');
-      if (rules) expectRules(setup.consortium.manifest.schema, rules);
       const bank = new RunningBank(
         { ...setup, reconcile: rules && reconcileFunctionOf(rules) },
         options,
         command,
       );
+      if (rules && !bank.#job(ReconciliationJob))
+        usageError('rules decide disputed keys of a shared table, and have no effect on matching');
+      if (rules) expectRules(setup.consortium.manifest.schema, rules);
       await bank.#prepare();
       bank.outcome = bank.#run();
       bank.closed = bank.outcome.then(() => {});
@@ -156,7 +158,7 @@ export class RunningBank implements BankHandle {
   }
 
   results({ after, signal }: NonNullable<Argument<'results'>> = {}): AsyncGenerator<EpochResult, void> {
-    this.#expectKind('epochs');
+    this.#expectEpochs();
     if (after !== undefined) expectEpoch('after', after, -1);
     return this.#resultsAfter(
       after,
@@ -168,23 +170,32 @@ export class RunningBank implements BankHandle {
 
   async requestEpoch({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<number> {
     if (!this.#service.hasRecords) usageError('this bank has no records, so it takes part in no epoch');
-    this.#expectKind('epochs');
+    this.#expectEpochs();
     return this.#request(signal);
   }
 
   apply(changes: Iterable<TableChange>, watermark: Date): void {
-    this.#expectKind('epochs');
+    const job = this.#expectEpochs();
     if (!this.setup.records)
       usageError('apply needs the option records, which gives the table that it changes');
     this.#expectOpen();
-    this.#service.apply(changes, watermark);
+    job.apply(changes, watermark);
   }
 
-  #expectKind(kind: 'epochs' | 'periods'): void {
-    const matches = isMatching(this.setup.consortium.manifest.schema);
-    if (matches && kind === 'epochs')
-      usageError('a bank whose schema has "matching" runs no epochs: use bank.periods');
-    if (!matches && kind === 'periods') usageError('bank.periods needs a schema with "matching"');
+  /** Returns the job of a class, if this bank runs it. The handle has the calls of all jobs. */
+  #job<T extends Job>(type: new (...parameters: never[]) => T): T | undefined {
+    return this.#service.jobs.find((job): job is T => job instanceof type);
+  }
+
+  #expectEpochs(): ReconciliationJob {
+    return (
+      this.#job(ReconciliationJob) ??
+      usageError('a bank whose schema has "matching" runs no epochs: use bank.periods')
+    );
+  }
+
+  #expectPeriods(): void {
+    if (!this.#job(MatchingJob)) usageError('bank.periods needs a schema with "matching"');
   }
 
   async #request(signal: AbortSignal | undefined): Promise<number> {
@@ -198,7 +209,7 @@ export class RunningBank implements BankHandle {
   }
 
   async receipt({ epoch, key, absence = false, signal }: Argument<'receipt'>): Promise<ReceiptDocument> {
-    this.#expectKind('epochs');
+    const job = this.#expectEpochs();
     expectEpoch('epoch', epoch, 0);
     signal?.throwIfAborted();
     const keyTexts = this.#results.keyTexts(epoch, key);
@@ -212,7 +223,7 @@ export class RunningBank implements BankHandle {
       if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
       this.#expectOpen();
       const transcript = await this.#unlessAborted(
-        this.#service.transcript((error.detail as ReceiptError).digest!),
+        job.transcript((error.detail as ReceiptError).digest!),
         signal,
       );
       return this.#results.receipt(epoch, keyTexts, { absence, transcript });
@@ -257,6 +268,8 @@ export class RunningBank implements BankHandle {
     // A second copy would otherwise fail at its first port, with a message that hides the cause.
     await FileLock.expectFree(nodeFileSystem, join(storeFolder(directory, consortium.chain.epoch), 'lock'));
     if (!http) return;
+    // Only a node that serves HTTP loads the router and the Prometheus client.
+    const { serveOperator } = await import('../operator/server.js');
     this.#server = await serveOperator({
       ...parseHostPort(http.listen)!,
       token: readToken(http.tokenFile),
@@ -264,7 +277,7 @@ export class RunningBank implements BankHandle {
       results,
       ledger: ledgerOf(config, consortium, suite),
       table: (epoch) => this.#results.table(epoch),
-      transcript: (keyDigest) => service.transcript(keyDigest),
+      panels: service.panels,
       requestEpoch: () => service.request(),
     });
     this.#log.write('info', 'page served', { url: this.#server.url, tokenFile: http.tokenFile });
@@ -343,7 +356,7 @@ export class RunningBank implements BankHandle {
 
   #replication(): ReplicationAccess {
     this.#expectOpen();
-    const { replication } = this.#service.monitor.status();
+    const replication = this.#job(ReplicationJob)?.access;
     if (!replication) usageError('this bank has no "replication" in its configuration');
     if (replication === 'unavailable')
       throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');

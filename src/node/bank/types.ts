@@ -10,10 +10,10 @@ import type { ManifestDocument, SealDocument } from '../../protocol/seal/documen
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import type { PeriodCalls } from '../matching/period-types.js';
-import type { RecordsRequest } from '../reconciliation/record-reader.js';
 import type { DecisionsHandle } from '../replication/open-decisions.js';
 import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';
+import type { RecordsRequest } from '../service/records-function.js';
 import type { TransportFactory } from '../transport/types.js';
 import type { BankConfig } from './bank-config.js';
 

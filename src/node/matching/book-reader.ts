@@ -8,8 +8,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Book, readBook } from '../../sources/book.js';
 import { openSource } from '../../sources/open.js';
 import { inputError } from '../../system/errors.js';
-import { callRecords, type RecordsFunction, type RecordsRequest } from '../reconciliation/record-reader.js';
 import { type BadRowHandler, type ExportSettings, locateExport } from '../service/data-source.js';
+import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/records-function.js';
 
 /** A bank's rows for a period, with the diagnostics from reading them. */
 export interface PeriodRows extends Pick<Book, 'balances' | 'notices'> {
@@ -71,7 +71,7 @@ export function readProgramRows(
   bank: string,
 ): Promise<PeriodRows> {
   const { schema } = manifest;
-  return callRecords(records, request, manifest, async (objects) => {
+  return callRecords(records, request, manifest, 'period', async (objects) => {
     const rows: (readonly Value[])[] = [];
     const load = rowLoader(schema, {}, (values) => {
       for (const [index, field] of schema.fields.entries()) checkValue(field, values[index]!);

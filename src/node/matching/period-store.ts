@@ -16,7 +16,7 @@ import { asInput, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
 import { bankError } from '../service/bank-error.js';
-import type { NodeSetup } from '../service/types.js';
+import type { NodeSetup } from '../service/job.js';
 import { readPeriodSummary } from './period-folder.js';
 import type { PeriodResult } from './period-types.js';
 import { readRows } from './rows-file.js';

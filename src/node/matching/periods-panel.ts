@@ -1,4 +1,4 @@
-/** The sections of the operator page that show the periods of bilateral matching. */
+/** The sections of the operator page, and the metrics, that show the periods of bilateral matching. */
 
 import { existsSync } from 'node:fs';
 import { hasSensitive } from '../../data/schema/redaction.js';
@@ -8,12 +8,37 @@ import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
 import { badge, fileButton, type PageRow, remark, table, time } from '../operator/components.js';
-import type { NodeStatus } from '../operator/monitor.js';
+import type { Monitor, NodeStatus } from '../operator/monitor.js';
+import {
+  type Listing,
+  type MainPanel,
+  type PageContent,
+  type Scrape,
+  unixSeconds,
+} from '../operator/panel.js';
 import type { ResultReader } from '../operator/result-reader.js';
-import { readPeriodSummary } from './period-folder.js';
+import { EPOCHS_PER_PAGE, pager, peersSection, tile } from '../operator/view.js';
+import { type PeriodSummary, readPeriodSummary } from './period-folder.js';
+
+/** The state of a node, with that of its periods. */
+interface PeriodStatus extends NodeStatus {
+  /** The position in bilateral matching, and the summary of the newest period. */
+  readonly periods: { readonly status: MatchingStatus; readonly last: PeriodSummary | null } | null;
+}
+
+/** Returns the panel of the matching job. */
+export function periodsPanel(monitor: Monitor, periods: () => PeriodStatus['periods']): MainPanel {
+  const status = (): PeriodStatus => ({ ...monitor.status(), periods: periods() });
+  return {
+    routes: [],
+    files: periodFiles,
+    render: (listing) => periodsContent(monitor, status(), listing),
+    measure: (metrics) => measurePeriods(metrics, status()),
+  };
+}
 
 /** The phases of a period, in order, with their meaning for the operator. */
-export const PERIOD_PHASES: Readonly<Record<MatchingStatus['phase'], string>> = {
+const PERIOD_PHASES: Readonly<Record<MatchingStatus['phase'], string>> = {
   idle: 'not begun',
   waiting: 'waiting for a quorum to begin',
   matching: 'the pairs are matching their rows',
@@ -31,13 +56,13 @@ export const periodFiles = (schema: Schema): string[] => [
 ];
 
 /** Describes the current period, in a sentence that changes only with its phase. */
-export const describePeriod = ({ periods }: NodeStatus): string =>
+const describePeriod = ({ periods }: PeriodStatus): string =>
   periods
     ? `Period ${periods.status.period}: ${PERIOD_PHASES[periods.status.phase]}.`
     : 'The node is starting.';
 
 /** Renders the current period, and the button that requests one. */
-export function currentPeriodSection(status: NodeStatus): Html {
+function currentPeriodSection(status: PeriodStatus): Html {
   const { manifest, nextAt, periods } = status;
   const { phase = 'idle', ready = [], completed = [] } = periods?.status ?? {};
   const progress =
@@ -71,11 +96,67 @@ function periodRow(results: ResultReader, period: number, schema: Schema): PageR
 }
 
 /** Renders a table of past periods. */
-export function periodsTable(results: ResultReader, periods: readonly number[], schema: Schema): Html {
+function periodsTable(results: ResultReader, periods: readonly number[], schema: Schema): Html {
   if (periods.length === 0) return remark('No results are here yet.');
   return table(
     'Periods and our rows in them',
     ['Period', 'Pairs', 'Written', ['Reconciled'], ['Left open'], 'Not confirmed', 'Show'],
     periods.map((period) => periodRow(results, period, schema)),
   );
+}
+
+function periodsContent(
+  monitor: Monitor,
+  status: PeriodStatus,
+  { results, all, first, ledgerSections }: Listing,
+): PageContent {
+  const last = status.periods?.last;
+  const past = periodsTable(results, all.slice(first, first + EPOCHS_PER_PAGE), status.manifest.schema);
+  return {
+    kind: 'bilateral matching',
+    sections: [
+      { id: 'now', title: 'Now', content: currentPeriodSection(status) },
+      { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.confirmed, new Set()) },
+      { id: 'periods', title: 'Past periods', content: html`${past}${pager(all, first)}` },
+      ...ledgerSections,
+    ],
+    tiles: [
+      tile(last ? `Period ${last.period}` : 'None', 'last ended'),
+      tile(
+        last?.unconfirmed.length ?? '–',
+        'of our pairs not confirmed',
+        Boolean(last?.unconfirmed.length) && 'odd',
+      ),
+      tile(last ? grouped(last.open) : '–', 'of our rows open'),
+    ],
+    progress: describePeriod(status),
+    faulty: 0,
+  };
+}
+
+function measurePeriods({ single, labelled }: Scrape, { epoch, periods }: PeriodStatus): void {
+  const last = periods?.last ?? undefined;
+  const phases = Object.keys(PERIOD_PHASES).map((phase) => [phase, phase === periods?.status.phase] as const);
+  const pairs = last
+    ? Object.entries({ confirmed: last.confirmed.length, unconfirmed: last.unconfirmed.length })
+    : [];
+  single('concordat_period', 'The current period, or the next.', epoch);
+  labelled('concordat_period_phase', '1 for the phase of the current period.', 'phase', phases);
+  single(
+    'concordat_last_period_timestamp_seconds',
+    'Time of the newest result.',
+    unixSeconds(last && new Date(last.written)),
+  );
+  single(
+    'concordat_period_signed_pairs',
+    'Own pairs that both banks have signed in the current period.',
+    periods?.status.completed.length,
+  );
+  labelled('concordat_last_period_pairs', "This bank's pairs in the newest result.", 'state', pairs);
+  single(
+    'concordat_last_period_reconciled_rows',
+    'Own rows that the newest result reconciled.',
+    last?.reconciled,
+  );
+  single('concordat_open_rows', 'Own rows that the newest result left open.', last?.open);
 }

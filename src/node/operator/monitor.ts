@@ -1,14 +1,8 @@
-import type { MatchingStatus } from '../../matching/period/types.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
+import { evidenceName } from '../../protocol/evidence/format.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import { Histogram } from '../../replication/monitor/prometheus.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
-import type { FeedStatus } from '../feeds/feed.js';
-import type { PeriodSummary } from '../matching/period-folder.js';
-import type { OprfStatusTracker } from '../reconciliation/oprf-status.js';
-import type { ReplicationAccess } from '../replication/replication-api.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {
@@ -16,8 +10,6 @@ export interface NodeStatus {
   readonly manifest: Manifest;
   /** The current epoch, or the next one. In bilateral matching it is the period. */
   readonly epoch: number;
-  /** The position in bilateral matching, and the summary of the newest period. */
-  readonly periods?: { readonly status: MatchingStatus; readonly last: PeriodSummary | null } | null;
   /** The names of the other banks whose link is up. */
   readonly linked: readonly string[];
   /** The error that put the node out of service. */
@@ -29,14 +21,6 @@ export interface NodeStatus {
   readonly notReadyReason?: string | null;
   /** The next time at which the schedule requests an epoch. */
   readonly nextAt?: Date | null;
-  /** The OPRF status under the private profile. */
-  readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
-  /** The state of the feed, if the bank has one. */
-  readonly feed?: FeedStatus | null;
-  /** The evidence of faults in the bank's write-ahead log. */
-  readonly evidence?: readonly Evidence[];
-  /** The replicated log and the decisions. They are `unavailable` between two sessions, and null if turned off. */
-  readonly replication?: ReplicationAccess | 'unavailable' | null;
 }
 
 /**
@@ -80,8 +64,6 @@ export interface PeerTraffic {
 export const MAX_NOTICES = 50;
 /** The maximum number of label values of one counter metric. Further values are counted as `other`. */
 export const MAX_LABELS = 128;
-/** The upper bounds of the buckets for epoch durations, in seconds. */
-const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
 
 function count(counts: Map<string, number>, label: string, times = 1): void {
   const key = counts.has(label) || counts.size < MAX_LABELS ? label : 'other';
@@ -96,7 +78,8 @@ export class Monitor {
   readonly linkRefusals = new Map<string, number>();
   readonly messageRefusals = new Map<string, number>();
   readonly totals = { sealed: 0, missed: 0, viewChanges: 0, disclosed: 0, info: 0, warn: 0, error: 0 };
-  readonly durations = new Histogram(DURATION_BUCKETS);
+  /** Called with the time from an epoch's first view to its seal. */
+  onEpochDuration: (seconds: number) => void = () => {};
   progress: EpochProgress | null = null;
   readonly #traffic = new Map<string, PeerTraffic>();
   #notices: OperatorNotice[] = [];
@@ -227,6 +210,6 @@ export class Monitor {
     this.totals[hasRows ? 'sealed' : 'missed']++;
     this.phase(epoch, 'sealed');
     const began = this.progress?.epoch === epoch ? this.progress.began.agreeing : undefined;
-    if (began !== undefined) this.durations.add((this.now() - began) / 1000);
+    if (began !== undefined) this.onEpochDuration((this.now() - began) / 1000);
   }
 }

@@ -1,63 +1,18 @@
 /** Reads a bank's records in the background: from the program's function or the source in `node.json`, and a feed. */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import { rebase } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
-import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
-import { usageError } from '../../system/errors.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
 import type { Feed, FeedStatus } from '../feeds/feed.js';
-import { bankError } from '../service/bank-error.js';
 import type { NodeConfig } from '../service/config.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
-
-/**
- * The argument of the `records` function of {@link openBank}.
- *
- * @category Running a bank
- * @stable
- */
-export interface RecordsRequest {
-  /** The epoch that the records are for or, in bilateral matching, the period. */
-  readonly epoch: number;
-  /**
-   * The time that names the run, which is the same at all banks: the scheduled time or, for a requested epoch,
-   * the start of the minute of the request. It is the current time if there is no run, as when OPRF outputs are
-   * requested ahead of an epoch. For a period it is this bank's scheduled time, or else the current time.
-   * For a bank that calls `apply` it is always the current time.
-   */
-  readonly run: Date;
-  /** Aborts when the records are no longer needed: the run is superseded, the epoch is sealed, or the bank closes. */
-  readonly signal: AbortSignal;
-}
-
-/** Rows, or a dataset that was built from them. */
-type Records<R> = Iterable<R> | AsyncIterable<R> | Dataset;
-
-/** A program's function that returns a bank's records, with the schema that the program expects, if it gave one. */
-export interface RecordsFunction {
-  readonly read: (request: RecordsRequest) => Records<object> | PromiseLike<Records<object>>;
-  readonly schema: Schema | undefined;
-}
-
-/**
- * Checks that a program's schema, if it gave one, is the manifest's.
- * @throws `SCHEMA_MISMATCH`
- */
-export function expectSchema(schema: Schema | undefined, manifest: Manifest, epoch: number): void {
-  if (!schema || equalBytes(schema.digest, manifest.schema.digest)) return;
-  const { name, version } = manifest.schema;
-  throw bankError(
-    { code: 'SCHEMA_MISMATCH', epoch },
-    `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
-  );
-}
+import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/records-function.js';
 
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
 const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Date.now());
@@ -195,7 +150,7 @@ export class RecordReader {
   async #call(records: RecordsFunction, request: RecordsRequest): Promise<EpochRecords> {
     const { manifest } = this;
     const { signal } = request;
-    const dataset = await callRecords(records, request, manifest, async (rows) => {
+    const dataset = await callRecords(records, request, manifest, 'epoch', async (rows) => {
       const loaded =
         rows instanceof Dataset
           ? expectPlain(rows)
@@ -217,38 +172,5 @@ export class RecordReader {
     const level = code === 'FEED_LATE' || code === 'FEED_OVERFLOW' ? 'warn' : 'error';
     this.dependencies.log.alert(level, 'feed problem', { code, reason: isQuotable ? reason : code });
     this.dependencies.report(error);
-  }
-}
-
-/**
- * Calls a program's function, and passes its rows to `load`.
- * @throws `SCHEMA_MISMATCH`; `RECORDS_FAILED` if either of the two fails
- */
-export async function callRecords<T>(
-  { read, schema }: RecordsFunction,
-  request: RecordsRequest,
-  manifest: Manifest,
-  load: (records: Records<object>) => Promise<T>,
-): Promise<T> {
-  const { epoch } = request;
-  expectSchema(schema, manifest, epoch);
-  try {
-    const records = await read(request);
-    const isIterable =
-      typeof records === 'object' &&
-      records !== null &&
-      (Symbol.iterator in records || Symbol.asyncIterator in records);
-    if (records instanceof Dataset) {
-      if (!equalBytes(records.schema.digest, manifest.schema.digest))
-        usageError('the dataset has another schema than the manifest');
-    } else if (!isIterable)
-      usageError('records must return an array, an iterable, an async iterable or a Dataset');
-    return await load(records);
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    const occasion = manifest.hasTable ? 'epoch' : 'period';
-    throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for ${occasion} ${epoch}: ${reason}`, {
-      cause,
-    });
   }
 }

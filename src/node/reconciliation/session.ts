@@ -22,14 +22,12 @@ import { lingerMs } from '../host/wait.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields } from '../service/logger.js';
 import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from '../service/reconfiguration.js';
-import type { ConnectedBank, SessionDependencies } from '../service/types.js';
+import { TICK_MS } from '../service/schedule.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochRun, RecordsFile, throwDamagedState } from './records-file.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
-
-/** The interval between ticks when nothing wakes the service. */
-export const TICK_MS = 200;
+import type { ConnectedBank, SessionDependencies } from './types.js';
 
 /** The errors of `reconcile` that say only that the epoch goes on in another way. */
 const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];

@@ -17,13 +17,14 @@ import { shareTransport } from '../host/channels.js';
 import { lingerMs } from '../host/wait.js';
 import type { NodeConfig } from '../service/config.js';
 import type { Keyring } from '../service/keyring.js';
+import type { SessionLinks } from '../service/links.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  writeLogReconfiguration,
+  writeReconfiguration,
 } from '../service/reconfiguration.js';
-import type { Membership, PeerTransport } from '../transport/types.js';
 import type { ReplicaHost } from './replica-host.js';
+import { logReconfiguration } from './rules.js';
 
 /** The parts of a node's setup that its log needs. */
 interface LogSetup {
@@ -108,11 +109,7 @@ export class LogReconfiguration {
     private readonly setup: LogSetup,
     private readonly consortium: ConsortiumConfiguration,
     private readonly replica: ReplicaHost,
-    private readonly links: PeerTransport,
-    private readonly linksFor: (
-      membership: Omit<Membership, 'bank'>,
-      peers: NodeConfig['peers'],
-    ) => PeerTransport,
+    private readonly links: SessionLinks,
     private readonly wake: () => void,
   ) {}
 
@@ -140,7 +137,7 @@ export class LogReconfiguration {
     const { manifest, attempt } = this.#proposal;
     if (attempt.failure) throw attempt.failure;
     if (attempt.doneAt !== null)
-      writeLogReconfiguration(successors, epoch, manifest, this.replica.finalCheckpoint!);
+      writeReconfiguration(successors, epoch, logReconfiguration(manifest, this.replica.finalCheckpoint!));
   }
 
   /**
@@ -157,7 +154,7 @@ export class LogReconfiguration {
       const identity = stays ? await this.setup.keyring.secretsOf(next) : null;
       const options = identity && {
         ...nodeReplicaSetup(this.setup, next, identity),
-        transport: shareTransport(this.linksFor({ manifest, identity }, peers)).log,
+        transport: shareTransport(this.links.linksFor({ manifest, identity }, peers)).log,
       };
       this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
     }
@@ -172,7 +169,7 @@ export class LogReconfiguration {
     if (stays)
       return this.replica.status.pending.batches === 0 || performance.now() >= doneAt + old.parameters.delta;
     // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
-    const isAlone = this.links.status().peers.every(({ state }) => state !== 'up');
+    const isAlone = this.links.linked().length === 0;
     return isAlone || performance.now() >= doneAt + lingerMs(old);
   }
 }

@@ -19,15 +19,15 @@ import { inputError, systemReason } from '../../system/errors.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { SharedTransport } from '../host/channels.js';
-import { hasLog, storeFolder } from '../service/config.js';
+import { storeFolder } from '../service/config.js';
+import type { NodeSetup, ServiceCalls } from '../service/job.js';
+import type { SessionLinks } from '../service/links.js';
 import { errorFields } from '../service/logger.js';
 import { type ConsortiumConfiguration, epochsWith } from '../service/reconfiguration.js';
-import type { LinksFor, NodeSetup, SessionDependencies } from '../service/types.js';
 import { SqliteStore } from '../sqlite/sqlite-store.js';
 import type { LogError } from '../storage/log-error.js';
 import { diskFailureOf } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
-import type { PeerTransport } from '../transport/types.js';
 import { DecisionHost, readCertified } from './decision-host.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { ReplicaHost } from './replica-host.js';
@@ -87,19 +87,6 @@ export function expectReplicaNotTruncated(directory: string): void {
 }
 
 /**
- * Returns the configuration under which a node starts. That is the latest one, unless the node stopped between
- * the signed reconfiguration and its own switch: its log may then not be closed yet, and may need this bank.
- */
-export function startingConfiguration({ config, consortium, machine }: NodeSetup): ConsortiumConfiguration {
-  const { directory, replication } = config;
-  const { previous } = consortium;
-  if (!machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return consortium;
-  const hasNotSwitched =
-    hasLog(directory, previous.chain.epoch) && !hasLog(directory, consortium.chain.epoch);
-  return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : consortium;
-}
-
-/**
  * Imports the state machine from an ES module that exports it as `machine`. The module runs with the bank's
  * keys in its process, so it must be as well protected as the configuration.
  * @throws `INPUT_UNREADABLE`
@@ -120,13 +107,13 @@ export async function loadMachine(file: string): Promise<StateMachine> {
 export interface ReplicationOptions {
   readonly setup: NodeSetup;
   readonly consortium: ConsortiumConfiguration;
-  readonly dependencies: SessionDependencies;
+  readonly dependencies: ServiceCalls;
+  /** The state machine of the replicated log, if the node runs one. */
+  readonly machine: StateMachine | undefined;
   readonly secrets: BankSecrets;
   readonly transports: SharedTransport;
   /** The links beneath `transports`. */
-  readonly links: PeerTransport;
-  /** Creates the links of the log's successor. */
-  readonly linksFor: LinksFor;
+  readonly links: SessionLinks;
   /** The state that the operator gave with `--log`, if any. */
   readonly statedLog: LogState | undefined;
   /** The state in which the bank's write-ahead log of this manifest was opened. */
@@ -155,7 +142,7 @@ export class NodeReplication implements ReplicationAccess {
     const replication = new NodeReplication(options);
     try {
       await replication.#openDecisions();
-      if (options.setup.machine) await replication.#openReplica(options.setup.machine);
+      if (options.machine) await replication.#openReplica(options.machine);
       rmSync(newReplicaMarker(options.dependencies.config.directory), { force: true });
       return replication;
     } catch (error) {
@@ -253,7 +240,6 @@ export class NodeReplication implements ReplicationAccess {
         consortium,
         this.replica,
         links,
-        this.options.linksFor,
         dependencies.wake,
       );
     if (this.replica?.status.joining)

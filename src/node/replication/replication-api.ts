@@ -1,7 +1,6 @@
 /**
- * The HTTP API of the replicated log and the decisions: everything under `/log` and `/decisions`. The server
- * has checked the token before it calls these routes. docs/guides/replicated-log.md and docs/guides/decide.md
- * describe them.
+ * The HTTP API of the replicated log and the decisions: everything under `/log` and `/decisions`.
+ * docs/guides/replicated-log.md and docs/guides/decide.md describe it.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -17,6 +16,7 @@ import { MAX_BATCH, type OperationInput } from '../../replication/operations/ope
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { parseJsonAs } from '../ledger/files.js';
+import { type HttpHandler, type HttpResponse, type HttpRoute, json } from '../operator/panel.js';
 import type { DecisionHost, HostedDecision, VoteOptions } from './decision-host.js';
 import type { ReplicaHost } from './replica-host.js';
 
@@ -41,13 +41,6 @@ export interface ReplicationAccess {
   readonly earlierDecisions: readonly NodeDecision[];
 }
 
-/** A response whose body is sent as JSON. */
-interface Answer {
-  readonly status: number;
-  readonly body: unknown;
-  readonly headers?: Readonly<Record<string, string>>;
-}
-
 /** One authenticated request. */
 interface Call {
   readonly access: ReplicationAccess;
@@ -56,8 +49,6 @@ interface Call {
   /** The decoded rest of the path, for a route that ends in a key or an id. */
   readonly name: string;
 }
-
-type Route = readonly [method: string, path: RegExp, handle: (call: Call) => Answer | Promise<Answer>];
 
 /** The size limit of a request's body. It leaves room for a full batch in hexadecimal. */
 export const MAX_BODY_BYTES = 4 * MAX_BATCH;
@@ -93,57 +84,55 @@ function refuse(code: string, message: string): never {
   throw new ConcordatError({ code }, message);
 }
 
-const ROUTES: readonly Route[] = [
-  ['GET', /^\/log$/, logStatus],
-  ['POST', /^\/log\/operations$/, submit],
-  ['GET', /^\/log\/operations\/(.+)$/, outcomeOf],
-  ['GET', /^\/log\/state$/, scanState],
-  ['GET', /^\/log\/state\/(.+)$/, getValue],
-  ['POST', /^\/log\/checkpoint$/, checkpoint],
-  ['GET', /^\/log\/audit$/, exportAudit],
-  ['GET', /^\/decisions$/, listDecisions],
-  ['POST', /^\/decisions$/, vote],
-  ['GET', /^\/decisions\/([^/]+)$/, async (call) => ok(decisionJson(await findDecision(call)))],
-  ['GET', /^\/decisions\/([^/]+)\/document$/, getDocument],
-];
-
 /**
- * Answers a request under `/log` or `/decisions`.
- * @throws any error that is the node's fault and not the caller's
+ * Returns the routes of the log and the decisions.
+ * @param current returns those that run now: `unavailable` between two sessions, and null if they are turned off
  */
-export async function answerReplication(
-  access: ReplicationAccess | 'unavailable' | null | undefined,
-  request: IncomingMessage,
-  path: string,
-  query: URLSearchParams,
-): Promise<Answer> {
-  const matching = ROUTES.filter(([, pattern]) => pattern.test(path));
-  const route = matching.find(([method]) => method === request.method);
-  if (!route && matching.length > 0) {
-    const allow = matching.map(([method]) => method).join(', ');
-    return { status: 405, body: { code: 'METHOD_NOT_ALLOWED', error: `use ${allow}` }, headers: { allow } };
-  }
-  try {
-    if (!route) refuse('NOT_FOUND', 'nothing is here');
-    if (!access) refuse('NOT_FOUND', 'this node has no "replication" in its configuration');
-    if (access === 'unavailable') refuse('UNAVAILABLE', 'the node is starting or stopping: try again');
-    const [, pattern, handle] = route;
-    return await handle({ access, request, query, name: decodeName(pattern.exec(path)![1] ?? '') });
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    const [, status] = STATUSES.find(([codes]) => codes.test(error.code)) ?? [];
-    if (!status) throw error;
-    return { status, body: { code: error.code, error: failureLine(error) } };
-  }
+export function replicationRoutes(current: () => ReplicationAccess | 'unavailable' | null): HttpRoute[] {
+  const serve =
+    (handle: (call: Call) => HttpResponse | Promise<HttpResponse>): HttpHandler =>
+    async ({ request, path, query, parameters: { name = '' } }) => {
+      try {
+        const access =
+          current() ?? refuse('NOT_FOUND', 'this node has no "replication" in its configuration');
+        if (access === 'unavailable') refuse('UNAVAILABLE', 'the node is starting or stopping: try again');
+        expectWellEncoded(path);
+        return await handle({ access, request, query, name });
+      } catch (error) {
+        return errorResponse(error);
+      }
+    };
+  return [
+    ['GET', '/log', 'token', serve(logStatus)],
+    ['POST', '/log/operations', 'token', serve(submit)],
+    ['GET', '/log/operations/:name{.+}', 'token', serve(outcomeOf)],
+    ['GET', '/log/state', 'token', serve(scanState)],
+    ['GET', '/log/state/:name{.+}', 'token', serve(getValue)],
+    ['POST', '/log/checkpoint', 'token', serve(checkpoint)],
+    ['GET', '/log/audit', 'token', serve(exportAudit)],
+    ['GET', '/decisions', 'token', serve(listDecisions)],
+    ['POST', '/decisions', 'token', serve(vote)],
+    ['GET', '/decisions/:name', 'token', serve(getDecision)],
+    ['GET', '/decisions/:name/document', 'token', serve(getDocument)],
+  ];
 }
 
-const ok = (body: unknown): Answer => ({ status: 200, body });
+/** Returns the response for an error, or throws it again if it is the node's fault and not the caller's. */
+function errorResponse(error: unknown): HttpResponse {
+  if (!isConcordatError(error)) throw error;
+  const [, status] = STATUSES.find(([codes]) => codes.test(error.code)) ?? [];
+  if (!status) throw error;
+  return json(status, { code: error.code, error: failureLine(error) });
+}
 
-function decodeName(encoded: string): string {
+const ok = (body: unknown): HttpResponse => json(200, body);
+
+/** Refuses a malformed escape, which the router would leave in the name, so that it would name another key. */
+function expectWellEncoded(path: string): void {
   try {
-    return decodeURIComponent(encoded);
+    decodeURIComponent(path);
   } catch {
-    return refuse('REQUEST_INVALID', 'the path is not percent-encoded UTF-8');
+    refuse('REQUEST_INVALID', 'the path is not percent-encoded UTF-8');
   }
 }
 
@@ -204,7 +193,7 @@ const configuredReplica = ({ replica }: ReplicationAccess): ReplicaHost =>
 export const runningReplica = (access: ReplicationAccess): ReplicaHost =>
   access.failure ? refuse('REPLICA_STOPPED', access.failure) : configuredReplica(access);
 
-function logStatus({ access }: Call): Answer {
+function logStatus({ access }: Call): HttpResponse {
   const { manifest, failure } = access;
   const { status, health } = configuredReplica(access);
   const leader = manifest.banks[status.leader ?? -1]?.id ?? null;
@@ -261,7 +250,7 @@ const outcomesJson = (outcomes: readonly OperationOutcome[], query: URLSearchPar
   ),
 });
 
-async function submit({ access, request, query }: Call): Promise<Answer> {
+async function submit({ access, request, query }: Call): Promise<HttpResponse> {
   const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
   const idempotencyKey = request.headers['idempotency-key'];
   if (typeof idempotencyKey !== 'string')
@@ -299,19 +288,19 @@ function explainSubmission(error: unknown): never {
   throw error;
 }
 
-function outcomeOf({ access, query, name: key }: Call): Answer {
+function outcomeOf({ access, query, name: key }: Call): HttpResponse {
   const found = runningReplica(access).outcomeOf(key);
   return ok(found.status === 'executed' ? { ...found, ...outcomesJson(found.outcomes, query) } : found);
 }
 
-function getValue({ access, query, name: key }: Call): Answer {
+function getValue({ access, query, name: key }: Call): HttpResponse {
   const { state, status } = runningReplica(access);
   const value = state.get(key) ?? refuse('NOT_FOUND', 'the state has no such key');
   return ok({ key, ...valueJson(value, query), applied: status.applied });
 }
 
 /** Returns one page of the keys with a prefix. `next` is the `after` of the next page, or null on the last. */
-function scanState({ access, query }: Call): Answer {
+function scanState({ access, query }: Call): HttpResponse {
   const { state, status } = runningReplica(access);
   const limit = Math.max(1, integerParameter(query, 'limit', SCAN_LIMIT, MAX_SCAN_LIMIT));
   const found = state.scan(query.get('prefix') ?? '', {
@@ -322,7 +311,7 @@ function scanState({ access, query }: Call): Answer {
   return ok({ items, next: found.length > limit ? items.at(-1)!.key : null, applied: status.applied });
 }
 
-async function checkpoint({ access, query }: Call): Promise<Answer> {
+async function checkpoint({ access, query }: Call): Promise<HttpResponse> {
   const replica = runningReplica(access);
   const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
   await within(
@@ -333,7 +322,7 @@ async function checkpoint({ access, query }: Call): Promise<Answer> {
   return ok({ stable: replica.status.stable });
 }
 
-function exportAudit({ access, query }: Call): Answer {
+function exportAudit({ access, query }: Call): HttpResponse {
   return ok(runningReplica(access).exportAudit(integerParameter(query, 'from', 0, Number.MAX_SAFE_INTEGER)));
 }
 
@@ -363,7 +352,9 @@ function decisionJson({ manifest, result }: NodeDecision): object {
   };
 }
 
-async function listDecisions({ access: { manifest, decisions, earlierDecisions } }: Call): Promise<Answer> {
+async function listDecisions({
+  access: { manifest, decisions, earlierDecisions },
+}: Call): Promise<HttpResponse> {
   const current = (await decisions.list()).map((result) => ({ manifest, result }));
   return ok({ decisions: [...earlierDecisions, ...current].map(decisionJson) });
 }
@@ -381,7 +372,7 @@ export async function castVote(access: ReplicationAccess, ballot: VoteOptions): 
   return access.decisions.vote(ballot);
 }
 
-async function vote({ access, request }: Call): Promise<Answer> {
+async function vote({ access, request }: Call): Promise<HttpResponse> {
   const ballot = await readBody(request, ballotShape);
   return ok(decisionJson({ manifest: access.manifest, result: await castVote(access, ballot) }));
 }
@@ -394,7 +385,11 @@ async function findDecision({ access, name: id }: Call): Promise<NodeDecision> {
   return { manifest: access.manifest, result };
 }
 
-async function getDocument(call: Call): Promise<Answer> {
+async function getDecision(call: Call): Promise<HttpResponse> {
+  return ok(decisionJson(await findDecision(call)));
+}
+
+async function getDocument(call: Call): Promise<HttpResponse> {
   const { manifest, result } = await findDecision(call);
   if (!result.certificate && result.proofs.length === 0)
     refuse('DECISION_NOT_FINAL', `the decision has no certificate yet: its state is ${result.outcome}`);

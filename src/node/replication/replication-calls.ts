@@ -4,14 +4,25 @@
  */
 
 import { decisionDocument } from '../../replication/decisions/document.js';
-import type { BankHandle } from '../bank/types.js';
+import type { DecisionsHandle } from './open-decisions.js';
+import type { ReplicaHandle } from './open-replica.js';
 import { castVote, decidedEarlier, type ReplicationAccess, runningReplica } from './replication-api.js';
+
+type ReplicaCalls = Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
+  Pick<ReplicaHandle['state'], 'get' | 'scan'>;
+
+/** The calls of a replica, each of which returns a promise. */
+type LogCalls = {
+  [Name in keyof ReplicaCalls]: (
+    ...given: Parameters<ReplicaCalls[Name]>
+  ) => Promise<Awaited<ReturnType<ReplicaCalls[Name]>>>;
+};
 
 /**
  * Returns the `log` of a bank.
  * @param current returns the log and the decisions that run now, or throws if there are none
  */
-export function logCalls(current: () => ReplicationAccess): BankHandle['log'] {
+export function logCalls(current: () => ReplicationAccess): LogCalls {
   const replica = () => runningReplica(current());
   return {
     submit: async (operations, options) => replica().submit(operations, options),
@@ -24,7 +35,7 @@ export function logCalls(current: () => ReplicationAccess): BankHandle['log'] {
 }
 
 /** Returns the `decisions` of a bank. */
-export function decisionCalls(current: () => ReplicationAccess): BankHandle['decisions'] {
+export function decisionCalls(current: () => ReplicationAccess): Omit<DecisionsHandle, 'close'> {
   return {
     vote: async (ballot) => castVote(current(), ballot),
     async get(id) {

@@ -6,25 +6,21 @@
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
-import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
-import { Manifest } from '../../protocol/config/manifest.js';
-import { followReconfiguration, RECONFIGURATION_FORMAT } from '../../protocol/reconfiguration/document.js';
+import type { ChainState } from '../../protocol/config/chain.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { RECONFIGURATION_FORMAT } from '../../protocol/reconfiguration/document.js';
 import {
   assembleReconfiguration,
   encodeReconfiguration,
-  expectCompatibleSuccessor,
   type Reconfiguration,
 } from '../../protocol/reconfiguration/reconfiguration.js';
-import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { readManifest, sealDocument } from '../../protocol/seal/documents.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { isCertified } from '../../replication/linear/checkpoints.js';
-import { votersOf } from '../../replication/linear/context.js';
-import { type AuditAnchor, anchorCodec, checkpointOf } from '../../replication/state/layout.js';
 import { jsonText } from '../../report/files/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
@@ -40,6 +36,33 @@ export interface ConsortiumConfiguration {
   /** The first epochs of all earlier configurations. */
   readonly earlierEpochs: readonly number[];
   readonly previous?: ConsortiumConfiguration;
+  /** Returns the rules by which this or any other manifest is replaced. */
+  readonly successionOf: (manifest: Manifest) => Succession;
+}
+
+/** The rules by which one kind of consortium replaces its manifest. */
+export interface Succession {
+  /** The name of the job through which the banks agree on a successor. */
+  readonly job: string;
+  /** Throws `USAGE_INVALID` if such a manifest can have neither a successor nor a predecessor. */
+  expectPossible?(): void;
+  /**
+   * Returns the successor's first epoch, given the value of `--epoch`.
+   * @throws `USAGE_INVALID`
+   */
+  firstEpoch(inForce: ConsortiumConfiguration, given: number | undefined): number;
+  /** Describes the event after which the nodes switch to a successor with this first epoch. */
+  describeSwitch(epoch: number): string;
+  /**
+   * Verifies the untrusted JSON of a reconfiguration file. Returns the successor, and the members that were verified.
+   * @throws `INPUT_UNREADABLE` for `file`
+   */
+  verify(
+    previous: ConsortiumConfiguration,
+    json: unknown,
+    file: string,
+    suite: Suite,
+  ): Pick<ConsortiumConfiguration, 'manifest' | 'chain'> & { readonly members: object };
 }
 
 /** Returns, in ascending order, the epochs E for which `folder` has a file `E.<kind>.json`. */
@@ -64,25 +87,19 @@ export function readManifestFile(file: string, suite: Suite): Manifest {
 export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumConfiguration[] =>
   last.previous ? [...configurationsUpTo(last.previous), last] : [last];
 
-/** Returns the configuration of a genesis manifest. */
-export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({
-  manifest,
-  chain: genesisChain(manifest),
-  earlierEpochs: [],
-});
-
 /**
  * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. In its
  * chain state, only the member `epoch` is valid.
  */
 export const proposedConfiguration = (
-  { chain, earlierEpochs }: ConsortiumConfiguration,
+  { chain, earlierEpochs, successionOf }: ConsortiumConfiguration,
   manifest: Manifest,
   epoch: number,
 ): ConsortiumConfiguration => ({
   manifest,
   chain: { ...chain, epoch },
   earlierEpochs: [...earlierEpochs, chain.epoch],
+  successionOf,
 });
 
 /**
@@ -116,52 +133,12 @@ export function configurationAt(latest: ConsortiumConfiguration, epoch: number):
 export const reconfigurationFile = (folder: string, epoch: number): string =>
   join(folder, `${epoch}.succession.json`);
 
-/** Writes the hex-encoded reconfiguration that takes effect in `epoch`, with the last seal before it. */
-function writeReconfiguration(folder: string, epoch: number, encoded: string, seal: object): void {
-  replaceFile(
-    reconfigurationFile(folder, epoch),
-    jsonText({ format: RECONFIGURATION_FORMAT, version: 1, succession: encoded, seal }),
-  );
-}
-
-/**
- * Writes the reconfiguration of a consortium without a table: the successor, and the final checkpoint with which
- * a quorum closed the log for it. `epoch` only numbers the manifests.
- */
-export function writeLogReconfiguration(
-  folder: string,
-  epoch: number,
-  successor: Manifest,
-  final: AuditAnchor,
-): void {
-  const members = { manifest: toHex(successor.encode()), checkpoint: toHex(encode(anchorCodec, final)) };
+/** Writes the file of the reconfiguration that takes effect in `epoch`. Its members depend on the {@link Succession}. */
+export function writeReconfiguration(folder: string, epoch: number, members: object): void {
   replaceFile(
     reconfigurationFile(folder, epoch),
     jsonText({ format: RECONFIGURATION_FORMAT, version: 1, ...members }),
   );
-}
-
-/**
- * Verifies the untrusted JSON of {@link writeLogReconfiguration}.
- * @throws `INPUT_UNREADABLE` for `file`
- */
-function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, suite: Suite) {
-  const { format, version, manifest, checkpoint } = (json ?? {}) as Record<string, unknown>;
-  if (
-    format !== RECONFIGURATION_FORMAT ||
-    version !== 1 ||
-    typeof manifest !== 'string' ||
-    typeof checkpoint !== 'string'
-  )
-    inputError(file, 'it is not a reconfiguration file of a consortium without a table');
-  const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
-  if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
-    inputError(file, 'no quorum of the manifest in force signed its checkpoint');
-  const successor = asInput(file, () => Manifest.decode(fromHex(manifest, 'manifest'), suite));
-  if (!equalOrAbsent(final.header.successor, successor.consortiumId))
-    inputError(file, 'its checkpoint does not close the log for its manifest');
-  asInput(file, () => expectCompatibleSuccessor(inForce, successor));
-  return { successor, final };
 }
 
 /**
@@ -175,14 +152,10 @@ export function nextConfiguration(
   file: string,
   suite: Suite,
 ): ConsortiumConfiguration {
-  const { manifest, chain, earlierEpochs } = previous;
-  if (!manifest.hasTable) {
-    const { successor } = readLogReconfiguration(manifest, json, file, suite);
-    const first = { ...genesisChain(successor), epoch: chain.epoch + 1 };
-    return { manifest: successor, chain: first, earlierEpochs: [...earlierEpochs, chain.epoch], previous };
-  }
-  const next = asInput(file, () => followReconfiguration(previous, json, suite));
-  return { ...next, earlierEpochs: [...earlierEpochs, chain.epoch], previous };
+  const { successionOf } = previous;
+  const { manifest, chain } = successionOf(previous.manifest).verify(previous, json, file, suite);
+  const earlierEpochs = [...previous.earlierEpochs, previous.chain.epoch];
+  return { manifest, chain, earlierEpochs, previous, successionOf };
 }
 
 /**
@@ -202,7 +175,7 @@ export async function storeAssembled(
   const [last] = (await node.history(epoch - 1)) ?? [];
   if (!last) return false;
   const seal = sealDocument(current, decode(sealedEpochCodec(current.size), last).seal);
-  writeReconfiguration(folder, epoch, toHex(encodeReconfiguration(reconfiguration)), seal);
+  writeReconfiguration(folder, epoch, { succession: toHex(encodeReconfiguration(reconfiguration)), seal });
   return true;
 }
 
@@ -225,17 +198,12 @@ export function storeForwarded(
     inputError(source, 'it is not JSON');
   }
   mkdirSync(folder, { recursive: true });
-  if (!consortium.manifest.hasTable) {
-    const { successor, final } = readLogReconfiguration(consortium.manifest, json, source, suite);
-    writeLogReconfiguration(folder, consortium.chain.epoch + 1, successor, final);
-    return;
-  }
-  const { chain } = nextConfiguration(consortium, json, source, suite);
+  const { chain, members } = consortium
+    .successionOf(consortium.manifest)
+    .verify(consortium, json, source, suite);
   // Stores only the verified members. Anything else would reach auditors, and could make the file too large
   // to forward.
-  const { succession, seal } = json as { succession: string; seal: unknown };
-  const { manifest } = consortium;
-  writeReconfiguration(folder, chain.epoch, succession, sealDocument(manifest, readSeal(seal, manifest)));
+  writeReconfiguration(folder, chain.epoch, members);
 }
 
 /**

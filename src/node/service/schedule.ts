@@ -1,6 +1,9 @@
 import { Cron } from 'croner';
 import { retryTime, Schedule } from '../../protocol/barrier/time.js';
 
+/** The interval between ticks when nothing wakes the service. */
+export const TICK_MS = 200;
+
 /** Returns the earliest time, on the monotonic clock, for repeating work that began at `start` and has just ended. */
 export const nextAttemptAt = (start: number, minIntervalMs?: number): number =>
   retryTime(start, performance.now(), minIntervalMs);

@@ -1,57 +1,38 @@
 /**
  * The long-running service behind `openBank` and `concordat node`.
  *
- * `inspectNode` validates the configuration and yields a setup. {@link NodeService} then runs one `Session`
- * for each manifest. A session waits at the start barrier, reads the bank's export and hands it to the bank,
- * which runs the protocol. The service writes the sealed results, collects the signatures that follow a seal,
- * and carries out reconfigurations. All of this is driven by one loop of ticks.
+ * `inspectNode` validates the configuration and yields a setup. {@link NodeService} then runs one session for
+ * each manifest, in which it connects the bank and opens its jobs (`job.ts`). One loop of ticks lets the main job
+ * work and write its results, retries what has failed, and carries out reconfigurations.
  */
 
-import { existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Schedule } from '../../protocol/barrier/time.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
-import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
-import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import { expectProver } from '../host/proof-runner.js';
-import type { NodePeriods } from '../matching/periods.js';
-import { expectCanSucceed, isMatching } from '../matching/terms.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
-import { expectOprf } from '../oprf/host.js';
-import { oprfHostError } from '../oprf/types.js';
-import { openConnectedBank, type ServedBank } from '../reconciliation/connected-bank.js';
-import { ResultWriter } from '../reconciliation/result-writer.js';
-import { Session, TICK_MS } from '../reconciliation/session.js';
-import { expectLogCanFollow } from '../replication/log-reconfiguration.js';
-import { startingConfiguration } from '../replication/node-replication.js';
-import { isMarkedDamaged } from '../storage/base-store.js';
+import type { Panels } from '../operator/panel.js';
 import { diskFailureOf } from '../storage/sqlite.js';
-import { basesPath, type LogState } from '../storage/store.js';
+import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
-import { readConfig, storeFolder } from './config.js';
+import { hasLog, readConfig } from './config.js';
+import type { CreateJobs, Job, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
+import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
-  configurationsUpTo,
-  epochsWith,
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
-import { cronSchedule, nextAttemptAt } from './schedule.js';
-import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
+import { nextAttemptAt, TICK_MS } from './schedule.js';
 
 /** The options for one run of a node, which are not part of `node.json`. */
-export interface ServiceOptions {
-  /** Whether to request one epoch and stop after it. */
-  readonly once?: boolean | undefined;
-  /** The last epoch to request. The node stops when it is sealed. */
-  readonly until?: number | undefined;
+export interface ServiceOptions extends StopCondition {
   /**
    * Whether a stopping node also waits, for up to `stopMs`, for the banks that are not linked and may lack the last
    * seal. Where nodes run only during an epoch, a bank that restarts would otherwise find nobody to ask for it.
@@ -76,24 +57,22 @@ const CLOCK_JUMP_MS = 5000;
 const TRANSIENT_ERRORS = /^(LOG_FAILED|OUTPUT_FAILED)$/;
 
 /**
- * Runs a bank's node from start to stop, with a new {@link Session} for each manifest and after each
+ * Runs a bank's node from start to stop, with a new session for each manifest and after each
  * transient error.
  */
 export class NodeService {
   readonly monitor: Monitor;
-  readonly #results: ResultWriter;
-  readonly #schedule: Schedule;
+  readonly jobs: ReturnType<CreateJobs>;
+  readonly #main: MainJob;
   #config: NodeConfig;
   #consortium: ConsortiumConfiguration;
-  /** The verified configuration to which the node switches once its log lets it, with its settings. */
+  /** The verified configuration to which the node switches once its jobs let it, with its settings. */
   #next: { readonly consortium: ConsortiumConfiguration; readonly config: NodeConfig } | null = null;
   #logState: LogState | undefined;
-  #session: Session | null = null;
-  #bank: ServedBank | null = null;
-  /** The periods of the latest session, which outlive it for the status. */
-  #periods: NodePeriods | null = null;
-  /** The feed of a program that has called `apply`. */
-  #feed: ProgramFeed | null = null;
+  /** The configuration of the latest session, to which the jobs' bank indices refer. */
+  #opened: ConsortiumConfiguration | null = null;
+  /** The links, while all jobs are open. */
+  #links: SessionLinks | null = null;
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
@@ -111,11 +90,11 @@ export class NodeService {
     private readonly options: ServiceOptions = {},
   ) {
     this.#config = setup.config;
-    this.#consortium = startingConfiguration(setup);
     this.#logState = options.log;
-    this.#results = new ResultWriter(setup.config);
-    this.#schedule = cronSchedule(setup.config.epochs, this.#results.progress.since);
     this.monitor = new Monitor(setup.config.bank, () => this.#status());
+    this.jobs = setup.createJobs({ setup, log, monitor: this.monitor });
+    this.#main = this.jobs[0];
+    this.#consortium = this.#firstOf((job) => job.unfinishedConfiguration?.()) ?? setup.consortium;
     log.onAlert = (level, sentence) => this.monitor.notice(level, sentence);
   }
 
@@ -126,7 +105,13 @@ export class NodeService {
 
   /** The first epoch whose results have not been written. */
   get published(): number {
-    return this.#results.progress.published;
+    return this.#main.published;
+  }
+
+  /** The jobs' parts of the operator's server. */
+  get panels(): Panels {
+    const [main, ...others] = this.jobs;
+    return [main.panel, ...others.map(({ panel }) => panel)];
   }
 
   /** Whether the bank is connected, and has recovered its position. */
@@ -145,35 +130,12 @@ export class NodeService {
    */
   request(): { epoch: number } | { refused: string } {
     if (!this.hasRecords) return { refused: 'this node has no data, so it takes part in no epoch' };
-    if (this.#stopAt !== null || !this.#session || !this.#isResumed)
-      return { refused: 'the node is starting or stopping' };
-    this.#requested =
-      this.#periods?.period ?? Math.max(this.#session.epoch, this.#session.barrier.board.epoch);
-    const unit = this.#periods ? 'period' : 'epoch';
+    if (this.#stopAt !== null || !this.#isResumed) return { refused: 'the node is starting or stopping' };
+    const { unit, requestable } = this.#main;
+    this.#requested = requestable;
     this.log.write('info', `${unit} requested`, { [unit]: this.#requested });
     this.#wake();
     return { epoch: this.#requested };
-  }
-
-  /**
-   * Takes a program's changes. From the first call on, the node reads its records from them.
-   * @throws the errors of `ProgramFeed.apply`
-   */
-  apply(changes: Iterable<TableChange>, watermark: Date): void {
-    this.#feed ??= new ProgramFeed();
-    this.#session?.reader.follow(this.#feed);
-    this.#feed.apply((this.#session?.consortium ?? this.#consortium).manifest.schema, changes, watermark);
-  }
-
-  /**
-   * Requests the OPRF transcript for a record's key, which a receipt of absence needs.
-   * @throws an error of the OPRF host, or the error that stopped the node
-   */
-  async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
-    if (!this.#bank || !this.#isResumed)
-      throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
-    this.log.write('info', 'transcript requested');
-    return expectOprf(this.#bank.oprf).transcript(keyDigest);
   }
 
   /**
@@ -199,8 +161,7 @@ export class NodeService {
       } catch (error) {
         const fields = errorFields(error);
         if (this.#stopAt !== null && /_CLOSED$/.test(fields.code)) break;
-        if (!TRANSIENT_ERRORS.test(fields.code) && !diskFailureOf(error) && !this.#hasDamagedBases)
-          throw error;
+        if (!TRANSIENT_ERRORS.test(fields.code) && !diskFailureOf(error) && !this.#damage) throw error;
         this.#failure = fields.reason;
         this.log.alert('error', 'out of service', fields);
         this.options.onError?.(error);
@@ -210,30 +171,37 @@ export class NodeService {
         this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS);
       }
     }
-    await this.#session?.reader.close();
     this.#retryAt.clear();
     await this.#publish();
-    const unwritten = this.#results.pending.length + Number(this.#periods?.hasUnwritten ?? 0);
+    const { unwritten, hasCompleteResult } = this.#main;
     this.log.write(unwritten > 0 ? 'error' : 'info', 'stopped', { unwritten });
-    const isComplete = this.#periods ? this.#periods.hasMatched : this.#session?.last?.isComplete === true;
-    return unwritten === 0 && (!this.options.once || isComplete);
+    return unwritten === 0 && (!this.options.once || hasCompleteResult);
   }
 
-  /** Whether the store of bases is marked as damaged. The next session sets it aside, and fetches the base. */
-  get #hasDamagedBases(): boolean {
-    return isMarkedDamaged(basesPath(storeFolder(this.#config.directory, this.#consortium.chain.epoch)));
+  /** Returns the first answer that any job has. */
+  #firstOf<T>(ask: (job: Job) => T | null | undefined): T | null {
+    return this.jobs.map(ask).find(Boolean) ?? null;
+  }
+
+  /** The damage that the next session repairs, or null. */
+  get #damage(): string | null {
+    return this.#firstOf((job) => job.damage?.(this.#consortium));
+  }
+
+  /** The job through which the banks agree on the successor of the manifest in force. */
+  get #proposer(): Job {
+    const { manifest, successionOf } = this.#consortium;
+    return this.jobs.find(({ name }) => name === successionOf(manifest).job)!;
   }
 
   async #runSession(): Promise<void> {
     const consortium = this.#consortium;
     const config = this.#config;
     let failure: unknown = null;
-    const dependencies: SessionDependencies = {
+    const service: ServiceCalls = {
       config,
       log: this.log,
       monitor: this.monitor,
-      results: this.#results,
-      schedule: this.#schedule,
       records: this.setup.records,
       report: (error) => this.options.onError?.(error),
       isRequested: (epoch) =>
@@ -245,128 +213,99 @@ export class NodeService {
       },
     };
     // Some signatures are retried if they fail, so their callers would not stop the node.
-    this.setup.keyring.onTokenFailure = dependencies.fail;
-    const session = new Session(consortium, dependencies, this.setup.suite);
-    // The last session is still open if its bank failed to connect.
-    if (this.#session) await this.#session.reader.close();
-    this.#session = session;
-    if (this.#feed) session.reader.follow(this.#feed);
-    else if (config.data?.publication && !this.setup.records)
-      session.reader.follow(new PostgresFeed(config, consortium.manifest.schema));
-    const connected = await openConnectedBank(this.setup, session, dependencies, this.#logState);
-    this.#bank = connected;
-    const { periods } = connected;
-    this.#periods = periods;
-    this.#logState = undefined;
+    this.setup.keyring.onTokenFailure = service.fail;
+    this.#opened = consortium;
+    const secrets = await this.setup.keyring.secretsOf(consortium);
+    const bankLog = await this.#expectedLogState();
+    const links = this.#createLinks(secrets);
     try {
+      const shared = { consortium, service, secrets, links, statedLog: this.#logState, bankLog };
+      for (const job of this.jobs) await job.open({ ...shared, transport: links.transportOf(job.channels) });
+      this.setup.keyring.erase(consortium);
+      this.#links = links;
+      this.#logState = undefined;
       if (this.#stopAt !== null) return;
       this.log.write('info', 'listening', {
         listen: this.setup.transport ? null : config.listen,
         consortiumId: toHex(consortium.manifest.consortiumId),
       });
-      await session.resume(connected);
-      this.#results.save();
+      await this.#main.resume();
       this.#isResumed = true;
       this.#failure = null;
-      this.log.write('info', 'in service', periods ? { period: periods.period } : { epoch: session.epoch });
-      while (!(await this.#tick(session, connected))) {
+      this.log.write('info', 'in service', { [this.#main.unit]: this.#main.current });
+      while (!(await this.#tick(links))) {
         this.options.onChange?.();
         await this.#sleep(TICK_MS);
         if (failure) throw failure;
-        // A read of the records, of a result or of a receipt may have found the damage, in any process.
-        if (this.#hasDamagedBases)
-          throw new Error('the store of bases is damaged, so the table is fetched again');
+        const damage = this.#damage;
+        if (damage) throw new Error(damage);
       }
     } finally {
-      this.#bank = null;
+      this.#links = null;
       this.#isResumed = false;
-      await Promise.all([session.reader.close(), connected.close()]);
+      const closing = this.jobs.map((job) => job.close());
+      // A job that fails to close must not leave the others, or the links, open.
+      await Promise.allSettled(closing);
+      await links.stop();
+      await Promise.all(closing);
     }
+  }
+
+  #createLinks(secrets: BankSecrets): SessionLinks {
+    return new SessionLinks({
+      manifest: this.#consortium.manifest,
+      secrets,
+      config: this.#config,
+      transport: this.setup.transport,
+      channels: this.jobs.flatMap(({ channels }) => channels),
+      log: this.log,
+      monitor: this.monitor,
+      resend: () => {
+        for (const job of this.jobs) job.resend?.();
+      },
+    });
+  }
+
+  /** Decides in which state the bank's write-ahead log is opened, and so whether the bank may start with an empty one. */
+  async #expectedLogState(): Promise<LogState> {
+    const stated = this.#logState;
+    if (!stated) return this.#main.expectedLog(this.#consortium);
+    const hasRun = hasLog(this.#config.directory, this.#consortium.chain.epoch);
+    // A bank that has run before and now turns on another job states `new` for that job alone.
+    if (stated === 'new' && hasRun && this.jobs.some(({ hasOwnLog }) => hasOwnLog)) return 'existing';
+    return stated;
   }
 
   /** Does all work that is due, and returns whether the session is over. */
-  async #tick(session: Session, connected: ServedBank): Promise<boolean> {
-    const { epoch } = session;
-    const { once, until = Number.POSITIVE_INFINITY } = this.options;
+  async #tick(links: SessionLinks): Promise<boolean> {
+    const main = this.#main;
+    const { current } = main;
     this.#detectClockJump();
-    const rejection = connected.rejection();
+    const rejection = links.rejection();
     if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();
-    await this.#attempt('results not pruned', () => {
-      this.#results.prune((old) => this.log.write('info', 'results pruned', { epoch: old }));
-      const firstEpochs = configurationsUpTo(session.consortium).map(({ chain }) => chain.epoch);
-      this.#results.pruneBases(firstEpochs, session.base?.summary.root ?? null, connected.pruneBases);
-    });
-    if (connected.periods) return this.#tickPeriods(connected.periods, isWritten);
-    // With `once`, a bank that began its epoch only after the others had sealed it keeps running for the
-    // epoch that they now request.
-    const isOnceDone =
-      once && session.last && !(session.last.wasLate && session.barrier.board.wishedRun(epoch) > 0);
-    if (this.#stopAt === null && isWritten && (isOnceDone || epoch > until)) this.stop();
+    await this.#attempt('results not pruned', () => main.prune());
+    if (this.#stopAt === null && isWritten && main.hasReached(this.options)) this.stop();
     const isSuccessorChecked = await this.#attempt('successor not taken', () =>
-      this.#checkSuccessor(session, connected),
+      this.#proposer.propose((file, epoch) => this.#readSuccessor(file, epoch)),
     );
-    await session.tick(
-      connected,
-      this.hasRecords && this.#stopAt === null && isWritten && isSuccessorChecked && epoch === session.epoch,
-    );
-    await connected.collector.tick(session.epoch);
-    const isCollecting = connected.collector.isPending(session.epoch);
-    if (this.#stopAt !== null) {
-      const isAwaiting = this.options.awaitsAll && session.isAnyBankBehind;
-      return performance.now() >= this.#stopAt || !(isCollecting || session.isNeeded || isAwaiting);
-    }
-    // This is the only place where a running node leaves its manifest.
-    if (session.mayLeave && !isCollecting)
-      await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration(connected));
-    return this.#consortium !== session.consortium;
-  }
-
-  /** Does the work of bilateral matching, which runs no epochs and never leaves its manifest. */
-  async #tickPeriods(periods: NodePeriods, isWritten: boolean): Promise<boolean> {
-    const { once, until = Number.POSITIVE_INFINITY } = this.options;
-    if (this.#stopAt === null && isWritten && ((once && periods.hasServed) || this.published > until))
-      this.stop();
-    await this.#attempt('successor not taken', () => {
-      if (epochsWith(this.#config.successors, 'manifest').length > 0)
-        expectCanSucceed(this.#consortium.manifest.schema);
+    await main.tick({
+      isStopping: this.#stopAt !== null,
+      isPrepared: this.hasRecords && isWritten && isSuccessorChecked && current === main.current,
     });
-    periods.tick(this.#stopAt === null);
-    return this.#stopAt !== null && (performance.now() >= this.#stopAt || !periods.isNeeded);
+    if (this.#stopAt !== null)
+      return performance.now() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
+    // This is the only place where a running node leaves its manifest.
+    if (main.mayLeave) await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
+    return this.#consortium !== this.#opened;
   }
 
   #publish(): Promise<boolean> {
-    return this.#attempt('results not written', () => {
-      if (this.#bank?.periods?.publish()) this.#retryMs = FIRST_RETRY_MS;
-      this.#results.flush((epoch, folder) => {
+    return this.#attempt('results not written', () =>
+      this.#main.publish(() => {
         this.#retryMs = FIRST_RETRY_MS;
-        this.log.write('info', 'results written', { epoch, folder });
-      });
-    });
-  }
-
-  /**
-   * Tells the session whether the operator has placed a manifest for this epoch. First checks that the node
-   * could run under it.
-   */
-  async #checkSuccessor(session: Session, connected: ConnectedBank): Promise<void> {
-    const { epoch, consortium, proposal } = session;
-    const isUnable = !consortium.manifest.hasTable && !this.setup.machine;
-    if (isUnable && existsSync(join(this.#config.successors, `${epoch + 1}.manifest.json`)))
-      usageError(
-        'a consortium without a table changes its manifest through the log: set replication.machine at every bank',
-      );
-    if (!consortium.manifest.hasTable)
-      return connected.replication?.reconfiguration?.propose((file, first) =>
-        this.#readSuccessor(file, first),
-      );
-    const file = join(this.#config.successors, `${epoch}.manifest.json`);
-    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
-    // The consent to a manifest ends when its file is removed or replaced.
-    if (proposal) session.propose(null);
-    if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
-    session.propose({ epoch, manifest: await this.#readSuccessor(file, epoch), modifiedAt });
+      }),
+    );
   }
 
   /** Reads the manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
@@ -375,8 +314,8 @@ export class NodeService {
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
     expectCompatibleSuccessor(consortium.manifest, manifest);
-    expectCanSucceed(manifest.schema);
-    if (this.setup.machine) expectLogCanFollow(consortium, manifest);
+    consortium.successionOf(manifest).expectPossible?.();
+    for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
     await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
     return manifest;
   }
@@ -398,26 +337,19 @@ export class NodeService {
     return { ...this.#config, peers, data };
   }
 
-  async #switchConfiguration({ replication }: ConnectedBank): Promise<void> {
+  async #switchConfiguration(): Promise<void> {
     const known = this.#next?.consortium ?? this.#consortium;
     const consortium = latestConfiguration(known, this.#config.successors, this.setup.suite);
     // The new manifest is in force even if this bank lacks its OPRF key share.
     if (consortium !== known) this.#next = { consortium, config: await this.#prepare(consortium, () => {}) };
     if (!this.#next) return;
     const { config } = this.#next;
-    // If a later manifest has already replaced the successor, the log was closed long ago.
-    const log = consortium.previous === this.#consortium ? replication?.reconfiguration : null;
-    if (log && !(await log.follow(consortium, config.peers))) {
-      this.log.throttled('info', 'waiting for the log to close', { epoch: consortium.chain.epoch });
-      return;
-    }
+    for (const job of this.jobs) if (job.handOver && !(await job.handOver(consortium, config.peers))) return;
+    this.#proposer.onSwitched?.(consortium);
     this.#next = null;
     this.#config = config;
     this.#consortium = consortium;
     this.#eraseShares();
-    const from = this.#session!.epoch;
-    if (consortium.manifest.hasTable && from < consortium.chain.epoch)
-      this.log.alert('warn', 'epochs skipped', { from, next: consortium.chain.epoch });
     const member = consortium.manifest.indexOf(this.#config.bank) >= 0;
     this.monitor.notice('info', `Another manifest is in force from epoch ${consortium.chain.epoch}.`);
     this.log.write('info', 'manifest changed', {
@@ -481,31 +413,18 @@ export class NodeService {
   }
 
   #status(): NodeStatus {
-    const { manifest, chain } = this.#session?.consortium ?? this.#consortium;
-    const { next } = this.#schedule;
+    const { manifest, chain } = this.#opened ?? this.#consortium;
+    const { next } = this.#main.schedule;
     const [failedWork] = this.#retryAt.keys();
-    const feed = this.#session?.reader.feed ?? null;
-    const epochReason = this.hasRecords
-      ? (feed?.problem ?? (this.#periods ?? this.#session)?.notReadyReason)
-      : null;
-    const reason =
-      failedWork ?? this.#bank?.rejection() ?? epochReason ?? this.#bank?.replication?.notReadyReason ?? null;
+    const reason = failedWork ?? this.#links?.rejection() ?? this.#firstOf((job) => job.notReadyReason);
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,
-      epoch: isMatching(manifest.schema)
-        ? (this.#periods?.period ?? Math.max(1, this.published))
-        : (this.#session?.epoch ?? chain.epoch),
-      periods: this.#periods,
-      linked: this.#bank?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
-      failure: this.#failure ?? this.#bank?.replication?.failure ?? null,
-      replication:
-        this.#bank?.replication ?? (this.#config.replication || this.setup.machine ? 'unavailable' : null),
+      epoch: this.#main.current ?? chain.epoch,
+      linked: this.#links?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
+      failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
-      oprf: this.#session?.oprf ?? null,
-      feed,
-      evidence: this.#session?.evidence ?? [],
     };
   }
 }

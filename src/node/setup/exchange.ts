@@ -29,10 +29,11 @@ import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
+import type { Settings } from '../service/consortium-rules.js';
 import { type BankFiles, bankFiles, readSetupFile, writeOnce } from './bank-files.js';
 import type { CeremonyProgress } from './ceremony-keys.js';
 import { ShareFolder } from './share-folder.js';
-import { banksOfOtherProfile, type ProposedTerms, proofTerms, type Settings } from './terms.js';
+import { banksOfOtherProfile, type ProposedTerms, proofTerms } from './terms.js';
 
 /** The interval at which a folder is checked for the files of other banks. */
 export const POLL_MS = 200;

@@ -10,6 +10,7 @@ import { manifestDocument, readManifest } from '../../protocol/seal/documents.js
 import type { Suite } from '../../protocol/signing/suite.js';
 import { asInput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { genesisConfiguration } from '../jobs/registry.js';
 import {
   address,
   CheckedFile,
@@ -22,7 +23,6 @@ import {
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  genesisConfiguration,
   nextConfiguration,
   reconfigurationFile,
 } from '../service/reconfiguration.js';

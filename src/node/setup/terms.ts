@@ -12,7 +12,6 @@ import {
   defaultStatistics,
   type Profile,
   type ProtocolParameters,
-  type StatisticsMode,
 } from '../../protocol/config/parameters.js';
 import {
   DEFAULT_PROFILE,
@@ -23,7 +22,6 @@ import {
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
-  type ProofsMode,
   proofsConflict,
 } from '../../protocol/config/proof-terms.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
@@ -33,49 +31,14 @@ import type { OprfLimits } from '../../protocol/oprf/terms.js';
 import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { expectCanSucceed, expectMatchingBanks, isMatching } from '../matching/terms.js';
+import { expectCanSucceed, kindOf } from '../jobs/registry.js';
+import type { NewConsortium, Settings } from '../service/consortium-rules.js';
 import { type CeremonyProgress, ceremonyKeys } from './ceremony-keys.js';
-
-/** The settings with which a consortium is created. `concordat manifest --help` describes each. */
-export interface Settings {
-  readonly profile?: Profile | undefined;
-  readonly records?: number | undefined;
-  readonly name?: string | undefined;
-  readonly faults?: number | undefined;
-  readonly delta?: number | undefined;
-  readonly statistics?: StatisticsMode | undefined;
-  readonly maxDifferences?: number | undefined;
-  readonly disclosureRateLimit?: number | undefined;
-  readonly oprfBudget?: number | undefined;
-  readonly oprfAllowance?: number | undefined;
-  readonly oprfPeriod?: number | undefined;
-  readonly proofs?: ProofsMode | undefined;
-  readonly ceremony?: string | undefined;
-  readonly provingTime?: number | undefined;
-  readonly provenRows?: number | undefined;
-  readonly roles?: string | undefined;
-}
-
-/** The name of a setting. */
-export type SettingName = keyof Settings;
-
-/** Formats a setting, with a value if one is given, as the user has to write it. Error messages use it. */
-export type Spelling = (name: SettingName | 'schema', value?: string) => string;
 
 /** The terms that are known before any bank has published its keys. */
 export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf'> {
   /** The OPRF limits, under the `private` profile. */
   readonly oprf?: OprfLimits;
-}
-
-/** The consortium that is being created. */
-interface Context {
-  readonly schema: Schema;
-  /** The banks, in the order in which they will be given to `proposeManifest`. */
-  readonly banks: readonly { readonly id: string }[];
-  /** The manifest in force, if this is its successor. */
-  readonly predecessor?: Manifest | undefined;
-  readonly spell: Spelling;
 }
 
 /**
@@ -104,18 +67,11 @@ export function chosenProfile(profile: Profile | undefined, predecessor: Manifes
  * Applies the defaults to the settings, and checks all that can be checked without the banks' keys.
  * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, `INPUT_UNREADABLE`
  */
-export function proposedTerms(settings: Settings, context: Context): ProposedTerms {
+export function proposedTerms(settings: Settings, context: NewConsortium): ProposedTerms {
   const { schema, banks, predecessor, spell } = context;
   const { faults = maxFaults(banks.length), name = schema.name, roles } = settings;
   if (predecessor) expectCanSucceed(predecessor.schema, schema);
-  if (isMatching(schema)) expectMatchingSettings(settings, context);
-  else if (
-    !isTable(schema) &&
-    (settings.name === undefined || settings.profile === 'private' || settings.records !== undefined)
-  )
-    usageError(
-      `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
-    );
+  kindOf(schema).expectSettings?.(settings, context);
   const problem = labelProblem(name, 256);
   if (problem) usageError(`${spell('name')} ${problem}`);
   expectTolerance(banks.length, faults);
@@ -142,32 +98,6 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
   };
 }
 
-/** The settings that have no effect on matching. */
-const TABLE_SETTINGS = [
-  'records',
-  'statistics',
-  'maxDifferences',
-  'disclosureRateLimit',
-  'oprfBudget',
-  'oprfAllowance',
-  'oprfPeriod',
-  'ceremony',
-  'provingTime',
-  'provenRows',
-  'roles',
-] as const;
-
-function expectMatchingSettings(settings: Settings, { schema, banks, spell }: Context): void {
-  expectMatchingBanks(schema, banks.length);
-  if (settings.profile === 'private')
-    usageError(
-      `leave out ${spell('profile', 'private')}: in matching, a row reaches only its counterparty anyway`,
-    );
-  const unused =
-    settings.proofs === 'required' ? 'proofs' : TABLE_SETTINGS.find((name) => settings[name] !== undefined);
-  if (unused) usageError(`leave out ${spell(unused)}: it does not apply to a schema with "matching"`);
-}
-
 /**
  * Returns the protocol parameters. A successor inherits those that are not given. By default it discloses no
  * more statistics than its predecessor or its profile does. Every parameter is named here, so the compiler
@@ -176,7 +106,7 @@ function expectMatchingSettings(settings: Settings, { schema, banks, spell }: Co
 function parametersOf(
   settings: Settings,
   profile: Profile,
-  predecessor: Context['predecessor'],
+  predecessor: NewConsortium['predecessor'],
 ): ProtocolParameters {
   const defaults = predecessor?.parameters ?? DEFAULT_PARAMETERS;
   const statistics = defaults.statistics === 'none' ? 'none' : defaultStatistics(profile);
@@ -195,7 +125,7 @@ function parametersOf(
 function oprfLimits(
   { records, oprfBudget, oprfAllowance, oprfPeriod }: Settings,
   profile: Profile,
-  { predecessor, spell }: Context,
+  { predecessor, spell }: NewConsortium,
 ): OprfLimits | undefined {
   if (profile === 'shared') {
     if ((oprfBudget ?? oprfAllowance ?? oprfPeriod) === undefined) return undefined;
@@ -216,7 +146,7 @@ function oprfLimits(
 function expectProofSettings(
   settings: Settings,
   parameters: ProtocolParameters,
-  { schema, spell }: Context,
+  { schema, spell }: NewConsortium,
 ): void {
   const required = spell('proofs', 'required');
   if (settings.proofs !== 'required') {

@@ -151,6 +151,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     ledger,
     results: world.at('a/results'),
     monitor: world.nodes.get('a')!.service.monitor,
+    panels: world.nodes.get('a')!.service.panels,
     requestEpoch: () => ({ epoch: 0 }),
   });
   onTestFinished(() => server.close());

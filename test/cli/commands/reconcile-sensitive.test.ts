@@ -136,12 +136,13 @@ describe('canary values', () => {
     world.request('ab');
     await world.sealed('abcd', 0);
     const all = filesIn('a/results/000000');
-    const { monitor } = world.nodes.get('a')!.service;
+    const { monitor, panels } = world.nodes.get('a')!.service;
     const server = await serveOperator({
       host: '127.0.0.1',
       port: 0,
       token,
       monitor,
+      panels,
       results: world.at('a/results'),
       requestEpoch: () => ({ epoch: 1 }),
     });

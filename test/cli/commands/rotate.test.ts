@@ -2,7 +2,6 @@ import { cpSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { metricsText } from '../../../src/node/operator/metrics.js';
 import {
   KeyRotation,
   type RotationRequest,
@@ -139,9 +138,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     });
     expect(world.text('c/successors/1.manifest.json')).toContain(world.json('a/new.pub.json').identity);
     expect(statSync(world.at('a/successors/1.keystore.json')).mode & 0o777).toBe(0o600);
-    expect(metricsText(world.nodes.get('c')!.service.monitor, null)).toMatch(
-      /received_bytes_total\{peer="a"\} [1-9]/,
-    );
+    expect(await world.metricsOf('c')).toMatch(/received_bytes_total\{peer="a"\} [1-9]/);
   });
 
   it('verify through no forged reconfiguration, and let the epoch choose the manifest', async () => {

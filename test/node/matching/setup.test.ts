@@ -1,12 +1,14 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type InspectOptions, inspectNode } from '../../../src/node/jobs/inspect.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { periodFiles } from '../../../src/node/matching/periods-panel.js';
 import { encodeRequest, PeriodRequests } from '../../../src/node/matching/requests.js';
 import { createMatchingStore, MatchingStore } from '../../../src/node/matching/store.js';
 import { formatProblem } from '../../../src/node/service/config.js';
-import { proposedTerms, type Settings } from '../../../src/node/setup/terms.js';
+import type { Settings } from '../../../src/node/service/consortium-rules.js';
+import type { InspectOptions } from '../../../src/node/service/inspection.js';
+import { proposedTerms } from '../../../src/node/setup/terms.js';
 import { founded, KEYS, MANIFEST } from '../service/world.js';
 import { MatchingWorld, schema } from './world.js';
 

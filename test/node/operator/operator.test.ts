@@ -1,16 +1,35 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { chmodSync, cpSync, rmSync, statSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { Socket } from 'node:net';
+import { Readable } from 'node:stream';
+import { register } from 'prom-client';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
-import { operatorRoutes, serveOperator } from '../../../src/node/operator/server.js';
+import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
+import { serveOperator } from '../../../src/node/operator/server.js';
+import { replicationRoutes } from '../../../src/node/replication/replication-api.js';
 import { HOSTILE, served, TOKEN } from './served.js';
+
+const NativeResponse = globalThis.Response;
+
+function* brokenFile(): Generator<string> {
+  yield 'first row\n';
+  throw new Error('the disk has failed');
+}
+
+const ROUTES: HttpRoute[] = [
+  ['GET', '/echo/:name{.+}', 'token', ({ parameters }) => json(200, parameters.name)],
+  ['GET', '/broken', 'token', () => ({ status: 200, headers: {}, body: Readable.from(brokenFile()) })],
+  ['GET', '/throws', 'token', () => Promise.reject(new Error('a bug'))],
+];
 
 let bank: Awaited<ReturnType<typeof served>>;
 beforeAll(async () => {
-  bank = await served();
+  bank = await served({ routes: ROUTES.concat(replicationRoutes(() => null)), measure() {} });
 });
 afterEach(() => {
+  vi.restoreAllMocks();
   Object.assign(bank.node, { status: {}, asked: 0 });
   rmSync(bank.folder.at('000001'), { recursive: true, force: true });
 });
@@ -46,14 +65,51 @@ describe('a node over HTTP', () => {
   });
 
   it('gives another machine metrics and probes alone, whatever it claims', async () => {
-    const route = operatorRoutes(bank.options);
-    const remote = { headers: { ...bearer, host: 'localhost' }, socket: { remoteAddress: '192.0.2.127' } };
+    const { url } = JSON.parse((await bank.ask(`/ticket${SEAL}`, bearer)).body) as { url: string };
+    const makeRemote = (message: unknown): void => {
+      Object.defineProperty((message as { socket: Socket }).socket, 'remoteAddress', {
+        value: '192.0.2.127',
+      });
+    };
+    subscribe('http.server.request.start', makeRemote);
+    onTestFinished(() => void unsubscribe('http.server.request.start', makeRemote));
+    const headers = { ...bearer, host: 'localhost', connection: 'close' };
     const answers = await Promise.all(
-      ['/metrics', '/health', '/ready', '/', '/view', SEAL, '/epochs'].map((url) =>
-        route({ ...remote, url, method: url === '/epochs' ? 'POST' : 'GET' } as IncomingMessage),
+      ['/metrics', '/health', '/ready', '/', '/view', SEAL, '/epochs', url, '/log', '/unknown'].map((path) =>
+        status(path, headers, path === '/epochs' ? 'POST' : 'GET'),
       ),
     );
-    expect(answers.map((answer) => answer.status)).toEqual([200, 200, 200, 403, 403, 403, 403]);
+    expect(answers).toEqual([200, 200, 200, 403, 403, 403, 403, 403, 403, 403]);
+  });
+
+  it('requires the token on every route of a job', async () => {
+    for (const [method, pattern] of bank.options.panels.flatMap(({ routes }) => routes)) {
+      const path = pattern.replaceAll(/:[^/]+/g, 'a'.repeat(64));
+      expect(await status(path, {}, method), path).toBe(401);
+    }
+  });
+
+  it('gives a job a name as it was sent, decoded once', async () => {
+    expect((await bank.ask('/echo/a/../b%2F%2541', bearer)).body).toBe('"a/../b/%41"\n');
+  });
+
+  it('passes off no failed download as complete, and prints nothing', async () => {
+    const printed = vi.spyOn(console, 'error');
+    const download = fetch(`${bank.url}/broken`, { headers: bearer }).then((response) => response.text());
+    await expect(download).rejects.toThrow();
+    expect(await status('/throws', bearer)).toBe(500);
+    expect(await bank.ask(SEAL, bearer, 'HEAD')).toMatchObject({ status: 200, body: '' });
+    expect(printed).not.toHaveBeenCalled();
+  });
+
+  it('leaves the globals and the metrics of the embedding program alone', async () => {
+    await bank.ask('/metrics');
+    expect(globalThis.Response).toBe(NativeResponse);
+    expect(register.getMetricsAsArray()).toEqual([]);
+  });
+
+  it('gives a metric without a value no sample', async () => {
+    expect((await bank.ask('/metrics')).body).not.toMatch(/^concordat_next_epoch_timestamp_seconds/m);
   });
 
   it('asks for an epoch by POST alone, and says why not', async () => {

@@ -1,7 +1,9 @@
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
+import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
+import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
@@ -13,7 +15,7 @@ export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';
 
 /** The HTTP side of bank-3 after one real epoch, with a status and a clock that the test sets. */
-export async function served() {
+export async function served(...others: Panel[]) {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const { manifest } = fixture;
   const datasets = fixture.datasets.map((_, bank) =>
@@ -36,7 +38,19 @@ export async function served() {
     node.asked++;
     return { epoch: 1 };
   };
-  const options = { host: '127.0.0.1', port: 0, token: TOKEN, monitor, results: folder.path, requestEpoch };
+  const panels = [
+    epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
+    ...others,
+  ] as const;
+  const options = {
+    host: '127.0.0.1',
+    port: 0,
+    token: TOKEN,
+    monitor,
+    panels,
+    results: folder.path,
+    requestEpoch,
+  };
   const server = await serveOperator(options);
   /** Not `fetch`, which tidies paths and sets `Host` itself. */
   const ask = (path: string, headers: Record<string, string> = {}, method = 'GET') =>

@@ -2,8 +2,9 @@ import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
-import type { ReplicationAccess } from '../../../src/node/replication/replication-api.js';
-import { genesisConfiguration, nextConfiguration } from '../../../src/node/service/reconfiguration.js';
+import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
+import { ReplicationJob } from '../../../src/node/replication/job.js';
+import { nextConfiguration } from '../../../src/node/service/reconfiguration.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { COUNTING_MACHINE } from './ledger-api.js';
@@ -14,7 +15,7 @@ let world: World;
 
 /** Submits one operation at a bank, and returns its position in the whole order. */
 async function count(bank: string): Promise<number> {
-  const { replica } = world.nodes.get(bank)!.service.monitor.status().replication as ReplicationAccess;
+  const { replica } = world.nodes.get(bank)!.service.jobs.find((job) => job instanceof ReplicationJob)!;
   const [outcome] = await replica!.submit([{ kind: 'count', payload: utf8('0') }]);
   return outcome?.type === 'done' ? Number(new TextDecoder().decode(outcome.value)) : -1;
 }

@@ -6,20 +6,19 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { type Clock, nodeClock } from '../../../src/host/clock.js';
 import { Node } from '../../../src/node/host/node.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
-import { metricsText } from '../../../src/node/operator/metrics.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { faultsOf, oprfSection } from '../../../src/node/operator/view.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import type { NodeOprf } from '../../../src/node/oprf/types.js';
+import { faultsOf } from '../../../src/node/reconciliation/epochs-panel.js';
 import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
-import type { ConnectedBank, SessionDependencies } from '../../../src/node/service/types.js';
+import type { ConnectedBank, SessionDependencies } from '../../../src/node/reconciliation/types.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStage, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
@@ -115,8 +114,8 @@ describe('nodes under the private profile', () => {
     await world.said(BANKS, 'OPRF cache cleared');
     const { service } = world.nodes.get('b')!;
     const { monitor } = service;
-    await until(() =>
-      /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(metricsText(monitor, null)),
+    await until(async () =>
+      /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(await world.metricsOf('b')),
     );
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
     expect(statSync(world.at('a/state/oprf/witnesses')).mode & 0o077).toBe(0);
@@ -125,7 +124,7 @@ describe('nodes under the private profile', () => {
     const server = await serveOperator({
       ...{ host: '127.0.0.1', port: 0, token, monitor, results: world.path },
       requestEpoch: () => service.request(),
-      transcript: (digest) => service.transcript(digest),
+      panels: service.panels,
     });
     const config = world.write('asking.json', {
       http: { listen: new URL(server.url).host, tokenFile: 'token' },
@@ -138,10 +137,10 @@ describe('nodes under the private profile', () => {
       digest,
     );
     await server.close();
-    await until(() =>
-      metricsText(monitor, null).includes('concordat_oprf_evaluations_total{client="b"} 4\n'),
+    await until(async () =>
+      (await world.metricsOf('b')).includes('concordat_oprf_evaluations_total{client="b"} 4\n'),
     );
-    expect(oprfSection(monitor).markup).toContain('has 2 OPRF outputs cached');
+    expect(await world.pageOf('b')).toContain('has 2 OPRF outputs cached');
     expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|OPRF counts lost|INTERNAL/);
   });
 
@@ -184,8 +183,8 @@ describe('nodes under the private profile', () => {
       });
       const sentence = `it lacks 2 OPRF outputs; its budget is renewed at ${midnight}, and covers them`;
       expect(monitorOf('a').status().notReadyReason).toBe(sentence);
-      expect(oprfSection(monitorOf('a')).markup).toContain(sentence);
-      expect(metricsText(monitorOf('a'), null)).toContain('concordat_oprf_waiting 1\n');
+      expect(await world.pageOf('a')).toContain(`takes no part in epochs: ${sentence}`);
+      expect(await world.metricsOf('a')).toContain('concordat_oprf_waiting 1\n');
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
       await world.sealed(BANKS, 0);
@@ -284,7 +283,7 @@ describe('entering an epoch under the private profile', () => {
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
     const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
     const session = new Session(
-      { manifest, chain: genesisChain(manifest), earlierEpochs: [] },
+      genesisConfiguration(manifest),
       {
         config: {
           bank: 'a',

@@ -3,9 +3,11 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
-import { type InspectOptions, inspectNode } from '../../../src/node/jobs/inspect.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
-import { MAX_BODY_BYTES, type ReplicationAccess } from '../../../src/node/replication/replication-api.js';
+import { ReplicationJob } from '../../../src/node/replication/job.js';
+import { MAX_BODY_BYTES } from '../../../src/node/replication/replication-api.js';
+import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
 import { SqliteStore } from '../../../src/node/sqlite/sqlite-store.js';
@@ -36,6 +38,7 @@ class Nodes extends World {
         port: 0,
         token: TOKEN,
         monitor,
+        panels: service.panels,
         results: this.at(`${bank}/results`),
         requestEpoch,
       });
@@ -352,7 +355,7 @@ describe('a node with replication', () => {
     await world.configure(LOG);
     await world.start(['a'], { log: 'new' });
     const api = world.apis.a!;
-    const { replica } = world.nodes.get('a')!.service.monitor.status().replication as ReplicationAccess;
+    const { replica } = world.nodes.get('a')!.service.jobs.find((job) => job instanceof ReplicationJob)!;
     // Nothing is ordered without a quorum, and each of these atomic submissions takes a batch.
     const pair = Array(2).fill({ kind: 'padding', payload: new Uint8Array(0) });
     let refused = 0;

@@ -14,15 +14,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as logger from '../../../src/cli/node-logger.js';
 import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { type InspectOptions, inspectNode } from '../../../src/node/jobs/inspect.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
 import { formatProblem } from '../../../src/node/service/config.js';
+import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
-import {
-  genesisConfiguration,
-  nextConfiguration,
-  storeForwarded,
-} from '../../../src/node/service/reconfiguration.js';
+import { nextConfiguration, storeForwarded } from '../../../src/node/service/reconfiguration.js';
 import { NodeService } from '../../../src/node/service/service.js';
 import { nodeFileSystem } from '../../../src/node/storage/file-system.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';

@@ -8,6 +8,9 @@ import { resultRows } from '../../../src/data/outcome/result.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
+import { metricsRenderer } from '../../../src/node/operator/metrics.js';
+import { ResultReader } from '../../../src/node/operator/result-reader.js';
+import { operatorView } from '../../../src/node/operator/view.js';
 import { openResultFolder } from '../../../src/node/reconciliation/stored-result.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
@@ -163,6 +166,19 @@ export class World extends Folder {
         this.lines.slice(from).some((line) => line.bank === bank && line.msg === msg),
       ),
     );
+  }
+
+  /** Returns a running bank's metrics. */
+  metricsOf(bank: string): Promise<string> {
+    const { monitor, panels } = this.nodes.get(bank)!.service;
+    return metricsRenderer(monitor, panels, new ResultReader(this.at(`${bank}/results`)))();
+  }
+
+  /** Returns the markup of a running bank's page. */
+  async pageOf(bank: string): Promise<string> {
+    const { monitor, panels } = this.nodes.get(bank)!.service;
+    const results = new ResultReader(this.at(`${bank}/results`));
+    return (await operatorView(monitor, panels[0], results, new URLSearchParams())).markup;
   }
 
   request(banks: Iterable<string>): void {

@@ -10,7 +10,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { nodeClock, Timers } from '../../../src/host/clock.js';
 import { type Channel, decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
-import type { NodeSetup } from '../../../src/node/service/types.js';
+import type { NodeSetup } from '../../../src/node/service/job.js';
 import { tlsTransport } from '../../../src/node/transport/tls.js';
 import type { PeerTransport } from '../../../src/node/transport/types.js';
 import { Bank } from '../../../src/protocol/bank.js';

@@ -13,7 +13,6 @@ import { columnTypes } from '../../../sources/readers/postgres/connection.js';
 import type { SourceOptions } from '../../../sources/source.js';
 import { sourceError } from '../../../sources/source-error.js';
 import { TableLoader } from '../../../sources/table/table-loader.js';
-import { isMatching } from '../../matching/terms.js';
 import { type ExportSettings, locateExport } from '../../service/data-source.js';
 
 /** The table that `node.json` names, with the rules for reading it. */
@@ -34,7 +33,6 @@ export interface FeedTarget {
  */
 export function locateTarget(settings: ExportSettings, schema: Schema): FeedTarget {
   const { source: name, publication } = settings.data!;
-  if (isMatching(schema)) sourceError('SOURCE_INVALID', name, '"publication" does not apply to matching');
   const { file, dialect } = locateExport(settings, schema, 0).table;
   const { from: address, options } = locate(file);
   if (!isUrl(address) || options.table === undefined || name.includes('{epoch}'))

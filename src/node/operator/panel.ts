@@ -1,0 +1,123 @@
+/** The interface through which a job adds routes, metrics and sections to the operator's server. */
+
+import type { IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { Schema } from '../../data/schema/schema-types.js';
+import type { Html } from '../../report/html/html.js';
+import type { Section } from '../../report/html/page-shell.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import type { ResultReader } from './result-reader.js';
+
+/** A response, without the headers that all responses share. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | Readable;
+}
+
+/** Returns a response with a JSON body. */
+export const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
+  status,
+  headers: { 'content-type': 'application/json', ...headers },
+  body: `${JSON.stringify(value)}\n`,
+});
+
+/**
+ * The callers that a route serves: anybody, those on loopback, those on loopback with the token, or those on loopback
+ * with either the token or a ticket for the path.
+ */
+export type AccessRule = 'anybody' | 'loopback' | 'token' | 'ticket';
+
+/** A request that has passed the access rule of its route. Its body has not been read. */
+export interface HttpCall {
+  readonly request: IncomingMessage;
+  /** The path as it was sent. */
+  readonly path: string;
+  /** The decoded parameters of the path. */
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly query: URLSearchParams;
+  readonly hasToken: boolean;
+}
+
+/** The function that answers the requests of a route. */
+export type HttpHandler = (call: HttpCall) => HttpResponse | Promise<HttpResponse>;
+
+/** Wraps a handler so that it answers a `ConcordatError` with the status 409. */
+export const orConflict =
+  (handle: HttpHandler): HttpHandler =>
+  async (call) => {
+    try {
+      return await handle(call);
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      return json(409, { error: failureLine(error) });
+    }
+  };
+
+/** An HTTP route. Its path is a pattern of Hono. */
+export type HttpRoute = readonly [
+  method: 'GET' | 'POST',
+  path: string,
+  rule: AccessRule,
+  handle: HttpHandler,
+];
+
+/** The value of a metric. A boolean counts as 0 or 1. */
+export type MetricValue = number | boolean;
+
+/** The metrics of one scrape. A metric whose name ends in `_total` is a counter, and any other is a gauge. */
+export interface Scrape {
+  /** Adds a metric with one sample, or with none if the value is undefined. */
+  single(name: string, help: string, value: MetricValue | undefined): void;
+  /** Adds a metric with one sample for each value of a label. */
+  labelled(name: string, help: string, label: string, values: Iterable<readonly [string, MetricValue]>): void;
+  /** Adds the histogram of the durations that the monitor has reported. */
+  addEpochDurations(): void;
+  /** Adds metrics that are already in the text format. */
+  addText(text: string): void;
+}
+
+/** Returns a time as the value of a metric, in Unix seconds. */
+export const unixSeconds = (date?: Date | null): number | undefined =>
+  date ? date.getTime() / 1000 : undefined;
+
+/** The results that the page lists, and the ledger's section, if it has one. */
+export interface Listing {
+  readonly results: ResultReader;
+  /** The numbers of all epochs or periods, newest first. */
+  readonly all: readonly number[];
+  /** The index in `all` of the first one to list. */
+  readonly first: number;
+  readonly ledgerSections: readonly Section[];
+}
+
+/** The part of the page that the main job renders. */
+export interface PageContent {
+  /** The consortium's way of working, in a few words. */
+  readonly kind: string;
+  readonly sections: readonly Section[];
+  readonly tiles: readonly Html[];
+  /** The current epoch or period in a sentence. */
+  readonly progress: string;
+  /** The number of banks that are proven faulty. */
+  readonly faulty: number;
+}
+
+/** A job's part of the operator's server. */
+export interface Panel {
+  readonly routes: readonly HttpRoute[];
+  /** Adds the job's metrics to a scrape. */
+  measure(metrics: Scrape, results: ResultReader): void | Promise<void>;
+}
+
+/** The panel of the job that writes the results. */
+export interface MainPanel extends Panel {
+  /** Returns the names of the files of a result that are served. */
+  files(schema: Schema): readonly string[];
+  /** Renders the job's part of the page. */
+  render(listing: Listing, query: URLSearchParams): PageContent | Promise<PageContent>;
+}
+
+/** The panels of all of a node's jobs. */
+export type Panels = readonly [MainPanel, ...Panel[]];

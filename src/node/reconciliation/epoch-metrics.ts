@@ -1,0 +1,97 @@
+/** The Prometheus metrics of epochs, of the feed and of the OPRF. */
+
+import type { Evidence } from '../../protocol/evidence/format.js';
+import type { OprfUsage } from '../../protocol/oprf/server.js';
+import type { FeedStatus } from '../feeds/feed.js';
+import { type Monitor, type NodeStatus, PHASES } from '../operator/monitor.js';
+import { type Scrape, unixSeconds } from '../operator/panel.js';
+import type { PastEpoch } from '../operator/result-reader.js';
+import type { OprfStatusTracker } from './oprf-status.js';
+
+/** The state of the reconciliation job that the page and the metrics show. */
+export interface EpochDetails {
+  /** The OPRF status under the private profile. */
+  readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
+  /** The state of the feed, if the bank has one. */
+  readonly feed?: FeedStatus | null;
+  /** The evidence of faults in the bank's write-ahead log. */
+  readonly evidence?: readonly Evidence[];
+}
+
+/** The state of a node, with that of its reconciliation job. */
+export type EpochStatus = NodeStatus & EpochDetails;
+
+function measureFeed({ single }: Scrape, { feed }: EpochStatus): void {
+  if (!feed) return;
+  const watermark = feed.watermark === null ? undefined : feed.watermark / 1000;
+  single('concordat_feed_healthy', '1 unless the feed is late, has failed or has drifted.', !feed.problem);
+  single(
+    'concordat_feed_watermark_timestamp_seconds',
+    'Time up to which all changes have arrived.',
+    watermark,
+  );
+  single('concordat_feed_pending_changes', 'Changes that wait for an epoch.', feed.pending);
+  single('concordat_feed_drifts_total', 'Checks in which the feed differed from its source.', feed.drifts);
+}
+
+function measureOprf({ single, labelled }: Scrape, { manifest: { oprf: terms }, oprf }: EpochStatus): void {
+  if (!terms || !oprf?.status) return;
+  const { status, progress, wait } = oprf;
+  const byClient = (name: string, help: string, member: Exclude<keyof OprfUsage, 'bank'>): void => {
+    const values = status.usage.map((usage) => [usage.bank, usage[member]] as const);
+    labelled(name, help, 'client', values);
+  };
+  const pending = progress ? progress.total - progress.done : 0;
+  single('concordat_oprf_key_version', 'Version of the OPRF key.', terms.version);
+  single('concordat_oprf_budget', 'Evaluations for each bank in a period.', terms.budget);
+  single('concordat_oprf_period_seconds', 'Interval at which budgets are renewed.', terms.period);
+  single('concordat_oprf_allowance', 'Extra evaluations for each bank, once per key.', terms.allowance);
+  byClient('concordat_oprf_budget_used', "Evaluations granted from this period's budget.", 'used');
+  byClient('concordat_oprf_allowance_drawn', 'Evaluations granted from the allowance.', 'drawn');
+  byClient('concordat_oprf_evaluations_left', 'Evaluations still available in this period.', 'left');
+  byClient('concordat_oprf_evaluations_total', 'Evaluations granted under this key.', 'total');
+  byClient('concordat_oprf_repeated_requests_total', 'Repeated requests, which are free.', 'repeated');
+  byClient('concordat_oprf_refused_requests_total', 'Refused requests.', 'refused');
+  single('concordat_oprf_share_held', '1 if the node has its key share.', status.usage.length > 0);
+  single('concordat_oprf_counts_lost', '1 if the usage counts of this key were lost.', status.countsLost);
+  single('concordat_oprf_outputs_cached', 'OPRF outputs that this bank has on disk.', status.cached);
+  single('concordat_oprf_outputs_pending', 'OPRF outputs that this bank is requesting.', pending);
+  single('concordat_oprf_waiting', '1 while this bank sits out because its budget is spent.', wait !== null);
+  single(
+    'concordat_oprf_complete_timestamp_seconds',
+    'Time of the renewal that should cover the last missing output, or 0.',
+    (wait?.completeAt ?? 0) / 1000,
+  );
+}
+
+/**
+ * Adds the metrics of the reconciliation job to a scrape.
+ * @param last the newest epoch on disk, so that an alert on its age survives a restart
+ */
+export function measureEpochs(
+  metrics: Scrape,
+  monitor: Monitor,
+  status: EpochStatus,
+  last: PastEpoch | null,
+): void {
+  const { single, labelled } = metrics;
+  const { epoch, oprf, evidence = [] } = status;
+  const { bank, totals, progress } = monitor;
+  const phases = PHASES.map((phase) => [phase, phase === progress?.phase] as const);
+  const seals = Object.entries({ held: totals.sealed, missed: totals.missed });
+  const { unresolved, ...classes } = last?.totals ?? {};
+  const faulty = new Set([...evidence.map(({ accused }) => accused), ...(oprf?.proven.keys() ?? [])]);
+  single('concordat_epoch', 'The current epoch, or the next.', epoch);
+  labelled('concordat_epoch_phase', '1 for the phase of the latest epoch.', 'phase', phases);
+  labelled('concordat_epochs_sealed_total', 'Seals, by whether this bank has the rows.', 'rows', seals);
+  metrics.addEpochDurations();
+  single('concordat_view_changes_total', 'Views entered after the first of an epoch.', totals.viewChanges);
+  single('concordat_last_seal_timestamp_seconds', 'Time of the newest result.', unixSeconds(last?.at));
+  labelled('concordat_last_seal_keys', 'Keys in the newest result.', 'class', Object.entries(classes));
+  single('concordat_last_seal_unresolved_keys', 'Unresolved keys in the newest result.', unresolved);
+  single('concordat_last_seal_included', '1 if this bank was an input.', last?.inputs.includes(bank));
+  single('concordat_disclosed_records_total', 'Raw records that left this bank.', totals.disclosed);
+  single('concordat_proven_faulty_banks', 'Banks against which the node has evidence.', faulty.size);
+  measureFeed(metrics, status);
+  measureOprf(metrics, status);
+}

@@ -1,0 +1,286 @@
+/** The sections of the operator page that show epochs, and the route for OPRF transcripts. */
+
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
+import { evidenceName } from '../../protocol/evidence/format.js';
+import { type Html, html } from '../../report/html/html.js';
+import { clipped } from '../../report/terminal/printable.js';
+import { evidenceInWords } from '../../report/text/bank-words.js';
+import { counted, duration, grouped, perPeriod } from '../../report/text/numbers.js';
+import { badge, fileButton, remark, table, time } from '../operator/components.js';
+import { type Monitor, PHASES, type ProgressPhase } from '../operator/monitor.js';
+import {
+  type HttpHandler,
+  json,
+  type Listing,
+  type MainPanel,
+  orConflict,
+  type PageContent,
+} from '../operator/panel.js';
+import {
+  type PastEpoch,
+  RESULT_FILES,
+  type ResultReader,
+  ROW_FILES,
+  type UnreadableEpoch,
+} from '../operator/result-reader.js';
+import { EPOCHS_PER_PAGE, pager, parseEpoch, peersSection, tile } from '../operator/view.js';
+import { type EpochDetails, type EpochStatus, measureEpochs } from './epoch-metrics.js';
+import { COUNTS_LOST_ADVICE, describeWait } from './oprf-status.js';
+
+/** The parts of the reconciliation job that its panel uses. */
+interface PanelSource {
+  readonly details: EpochDetails;
+  transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
+}
+
+/** Returns the panel of the reconciliation job. */
+export function epochsPanel(monitor: Monitor, job: PanelSource): MainPanel {
+  const status = (): EpochStatus => ({ ...monitor.status(), ...job.details });
+  const transcript: HttpHandler = async ({ parameters }) =>
+    json(200, { transcript: toHex(await job.transcript(fromHex(parameters.digest!))) });
+  return {
+    routes: [['POST', '/oprf/:digest{[0-9a-f]{64}}', 'token', orConflict(transcript)]],
+    files: () => RESULT_FILES,
+    render: (listing, query) => epochsContent(monitor, status(), listing, parseEpoch(query.get('breaks'))),
+    measure: async (metrics, results) => measureEpochs(metrics, monitor, status(), await results.latest()),
+  };
+}
+
+/** @param chosen the epoch whose breaks are shown, or null for the newest */
+async function epochsContent(
+  monitor: Monitor,
+  status: EpochStatus,
+  { results, all, first, ledgerSections }: Listing,
+  chosen: number | null,
+): Promise<PageContent> {
+  const listed = await Promise.all(
+    all.slice(first, first + EPOCHS_PER_PAGE).map((epoch) => results.read(epoch)),
+  );
+  const newest = first === 0 ? listed[0] : await results.read(all[0]!);
+  const last = newest && !('fault' in newest) ? newest : null;
+  const breaks = await breaksSection(
+    results,
+    chosen === null ? newest : await results.read(chosen),
+    chosen !== null,
+    hasSensitive(status.manifest.schema),
+  );
+  const faults = faultsOf(status, listed);
+  const faulty = new Set(faults.map(({ accused }) => accused));
+  return {
+    kind: `profile ${status.manifest.profile}`,
+    sections: [
+      { id: 'now', title: 'Now', content: progressSection(monitor) },
+      { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.inputs, faulty) },
+      ...(status.manifest.oprf ? [{ id: 'oprf', title: 'OPRF', content: oprfSection(status) }] : []),
+      { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, monitor.bank) },
+      { id: 'breaks', title: 'Breaks', content: breaks },
+      ...ledgerSections,
+      { id: 'evidence', title: 'Evidence', content: evidenceSection(faults) },
+    ],
+    tiles: [
+      tile(all.length > 0 ? `Epoch ${all[0]}` : 'None', 'last sealed'),
+      tile(
+        last ? grouped(openKeys(last)) : '–',
+        'of its keys left open',
+        last !== null && openKeys(last) > 0 && 'odd',
+      ),
+      tile(faulty.size, 'proven faulty', faulty.size > 0 && 'bad'),
+    ],
+    progress: describeProgress(monitor),
+    faulty: faulty.size,
+  };
+}
+
+const STEPS: Readonly<Record<ProgressPhase, readonly [name: string, meaning: string]>> = {
+  asked: ['Ask', 'waiting until enough banks ask'],
+  gathering: ['Gather', 'banks read their exports'],
+  agreeing: ['Agree', 'banks compare, and vote on the inputs'],
+  opening: ['Open', 'disputed records are opened'],
+  sealing: ['Compute', 'the result is computed and signed'],
+  sealed: ['Seal', 'sealed'],
+};
+
+/**
+ * Describes the progress of the latest epoch, in a sentence that changes only with its phase or its leader.
+ */
+function describeProgress({ progress }: Monitor): string {
+  if (!progress) return 'No epoch has begun since the node started.';
+  const view = progress.view > 0 ? `, in view ${progress.view} after a change of leader` : '';
+  return `Epoch ${progress.epoch}: ${STEPS[progress.phase][1]}${view}.`;
+}
+
+/** Renders the phases of the current epoch, with the time that each took. */
+function progressSection(monitor: Monitor): Html {
+  const { progress } = monitor;
+  const { nextAt, manifest } = monitor.status();
+  const reached = progress ? PHASES.indexOf(progress.phase) : -1;
+  const isUnderWay = reached >= PHASES.indexOf('agreeing') && progress?.phase !== 'sealed';
+  const starts = PHASES.map((phase) => progress?.began[phase]);
+  const steps = PHASES.map((phase, i) => {
+    const name = html`<b>${STEPS[phase][0]}</b>`;
+    if (i > reached) return html`<li>${name} to come</li>`;
+    if (phase === 'sealed') return html`<li class="done">${name} done</li>`;
+    const start = starts[i];
+    if (start === undefined) return html`<li>${name} not at this bank</li>`;
+    const took = duration(
+      Math.round((starts.slice(i + 1).find((at) => at !== undefined) ?? monitor.now()) - start),
+    );
+    return i === reached
+      ? html`<li aria-current="step">${name} for ${took} now</li>`
+      : html`<li class="done">${name} done in ${took}</li>`;
+  });
+  const next = nextAt ? html`The schedule asks next at ${time(nextAt)}.` : 'This node has no schedule.';
+  return html`<p>${describeProgress(monitor)}</p><ol class="steps">${steps}</ol>
+<div class="actions"><button id="ask" class="main" aria-disabled="${String(isUnderWay)}">Ask for an epoch</button><span class="soft">One begins when ${manifest.faults + 1} of the banks ask. ${next}</span></div>`;
+}
+
+/** Renders this bank's own OPRF requests, and the evaluations that it has granted to each bank. */
+function oprfSection({ manifest, oprf }: EpochStatus): Html {
+  const terms = manifest.oprf;
+  if (!terms || !oprf?.status) return remark('The node is starting.');
+  const { status, progress, wait, silent } = oprf;
+  const { usage: meters, backend, threads } = status;
+  const callouts = [
+    wait && `This bank takes no part in epochs: ${describeWait(wait)}`,
+    status.countsLost && `The usage counts were lost. From then on ${COUNTS_LOST_ADVICE}`,
+    meters.length === 0 && 'This bank has no share of the OPRF key, and grants no evaluations',
+  ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
+  const activity = progress
+    ? html`<label>Requesting OPRF outputs: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
+    : `This bank has ${counted(status.cached, 'OPRF output')} cached, and is requesting none.`;
+  const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
+    cells: [
+      html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,
+      ...[used, drawn].map(grouped),
+      left === 0 ? badge('odd', 'none') : grouped(left),
+      ...[total, refused].map(grouped),
+    ],
+  }));
+  const arithmetic = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
+  return html`<p>${activity}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`OPRF key version ${terms.version}. Each bank has a budget of ${grouped(terms.budget)} evaluations ${perPeriod(terms.period)}, and a one-time allowance of ${grouped(terms.allowance)}. Any evaluation may be a guess at another bank’s records.${arithmetic}`)}${callouts}`;
+}
+
+/** Returns the number of keys that the protocol left undecided. */
+const openKeys = ({ totals }: PastEpoch): number => totals.unresolved + totals.unvouched;
+
+function epochBadge(past: PastEpoch, bank: string): Html {
+  if (past.differs) return badge('bad', 'ours differs');
+  if (!past.files.includes('reconciled.csv')) return badge('odd', 'seal only');
+  return past.inputs.includes(bank) ? badge('good', 'sealed') : badge('odd', 'without us');
+}
+
+/**
+ * Renders one page of epochs.
+ * @param all the numbers of all epochs, newest first
+ * @param first the index in `all` of the first listed epoch
+ */
+function epochsSection(
+  listed: readonly (PastEpoch | UnreadableEpoch)[],
+  all: readonly number[],
+  first: number,
+  bank: string,
+): Html {
+  if (listed.length === 0) return remark('No results are here yet.');
+  const rows = listed.map((past) => {
+    const { epoch } = past;
+    const id = `epoch-${epoch}`;
+    const name = html`<b>${epoch}</b>`;
+    if ('fault' in past) return { id, cells: [name, badge('bad', 'unreadable'), past.fault] };
+    const { unanimous, settled, disputed } = past.totals;
+    const links = html`<button class="link" data-does="choose" name="breaks" value="${epoch}" aria-label="Breaks of epoch ${epoch}">Breaks</button>${past.files.includes('report.html') ? fileButton(epoch, 'report.html', 'Report') : ''}`;
+    const counts = [past.inputs.length, unanimous, settled, disputed, openKeys(past)].map(grouped);
+    return { id, cells: [name, epochBadge(past, bank), time(past.at), ...counts, links] };
+  });
+  return html`${table('Sealed epochs and their keys', ['Epoch', 'State', 'Written', ['Banks'], ['Unanimous'], ['Settled'], ['Disputed'], ['Open'], 'Show'], rows)}${pager(all, first)}`;
+}
+
+async function breaksTable(results: ResultReader, past: PastEpoch): Promise<Html> {
+  if (past.differs)
+    return remark(
+      'This bank computed a different result from the sealed one. Compare its rules with those of the other banks.',
+    );
+  if (!past.files.includes('breaks.csv'))
+    return remark('This bank has the seal but not the rows, because it was offline or late.');
+  const { rows, isAll } = await results.breaks(past.epoch);
+  if (rows.length === 0)
+    return remark(isAll ? 'No breaks.' : 'The breaks cannot be shown here: see breaks.csv.');
+  const lines = rows.map((row) => ({
+    cells: [
+      badge(row.state === 'unresolved' ? 'bad' : row.state === 'unvouched' ? 'odd' : 'soft', row.state ?? ''),
+      ...[
+        row.key_text || row.key,
+        row.field || 'whole record',
+        row.mine || row.mine_is,
+        row.agreed,
+        row.reason,
+      ].map((text = '') =>
+        // A leading apostrophe that guards against spreadsheet formulas is kept, because it could also belong
+        // to the value.
+        clipped(text, 160),
+      ),
+    ],
+  }));
+  const summary = isAll ? counted(rows.length, 'break') : `The first ${rows.length} of breaks.csv`;
+  return html`${table('Breaks, most urgent first', ['State', 'Key', 'Field', 'Ours', 'Agreed', 'Why'], lines)}${remark(`${summary}, most urgent first. Open the report to search and sort.`)}`;
+}
+
+/** Renders the breaks of one epoch, and buttons for its files. */
+async function breaksSection(
+  results: ResultReader,
+  past: PastEpoch | UnreadableEpoch | undefined,
+  isChosen: boolean,
+  isSensitive: boolean,
+): Promise<Html> {
+  if (!past) return remark('Breaks appear with the first result.');
+  const back = isChosen
+    ? html`<button data-does="choose" name="breaks" value="">Follow the newest</button>`
+    : '';
+  if ('fault' in past) return html`${remark(past.fault)}${back}`;
+  return html`<p>Epoch ${past.epoch} <span class="soft">· result <code>${past.resultRoot}</code></span></p><div>${await breaksTable(results, past)}</div>
+<div class="actions">${past.files.filter((file) => !isSensitive || !ROW_FILES.includes(file)).map((file) => fileButton(past.epoch, file))}${back}</div>`;
+}
+
+/** A fault of a bank for which there is evidence. */
+interface ProvenFault {
+  readonly accused: string;
+  readonly kind: string;
+  /** The epoch whose seal holds the evidence, or null if no listed seal does. */
+  readonly epoch: number | null;
+  /** The file that holds the evidence, if it has its own. */
+  readonly file?: string;
+}
+
+/** Lists the proven faults from the node's status and from these seals, once for each bank and kind. */
+export function faultsOf(
+  { manifest, oprf, evidence = [] }: EpochStatus,
+  seals: readonly (PastEpoch | UnreadableEpoch)[],
+): ProvenFault[] {
+  const faults: ProvenFault[] = [
+    ...evidence.map((proof) => ({
+      accused: manifest.banks[proof.accused]!.id,
+      kind: evidenceName(proof),
+      epoch: null,
+    })),
+    ...[...(oprf?.proven.values() ?? [])].map((fault) => ({ ...fault, epoch: null })),
+    ...seals.flatMap((past) =>
+      'fault' in past ? [] : past.evidence.map((each) => ({ ...each, epoch: past.epoch })),
+    ),
+  ];
+  return [...new Map(faults.map((fault) => [`${fault.kind} ${fault.accused}`, fault])).values()];
+}
+
+/** Renders the proven faults, and where the evidence for each is. */
+function evidenceSection(faults: readonly ProvenFault[]): Html {
+  if (faults.length === 0)
+    return remark('No proof against any bank, in this node’s log or in the seals listed above.');
+  const rows = faults.map(({ accused, kind, epoch, file }) => ({
+    cells: [
+      html`<strong>${accused}</strong>`,
+      evidenceInWords(kind),
+      html`<code>${kind}</code>`,
+      epoch === null ? (file ?? 'in this node’s log') : fileButton(epoch, 'seal.json', `Seal ${epoch}`),
+    ],
+  }));
+  return html`${table('Proven faults', ['Bank', 'What it did', 'Kind', 'Proof'], rows)}${remark(html`<code>concordat verify</code> checks the proofs in a seal. A node that runs twice, or from an old backup, also signs twice, so ask the bank before you blame it.`)}`;
+}

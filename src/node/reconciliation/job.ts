@@ -1,0 +1,211 @@
+/**
+ * The job that reconciles a table in epochs. For each manifest it opens the bank (`connected-bank.ts`) and a
+ * `Session`, which waits at the start barrier, reads the bank's records and hands them to the bank. The job writes the
+ * sealed results, and collects the signatures that follow a seal. A node without records runs it too, to follow the
+ * seals and to forward reconfigurations.
+ */
+
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Schedule } from '../../protocol/barrier/time.js';
+import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
+import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
+import type { MainPanel } from '../operator/panel.js';
+import { expectOprf } from '../oprf/host.js';
+import { oprfHostError } from '../oprf/types.js';
+import { type NodeConfig, storeFolder } from '../service/config.js';
+import type {
+  JobContext,
+  MainJob,
+  OpenJobOptions,
+  ReadSuccessor,
+  StopCondition,
+  Tick,
+} from '../service/job.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../service/reconfiguration.js';
+import { cronSchedule } from '../service/schedule.js';
+import { isMarkedDamaged } from '../storage/base-store.js';
+import { basesPath, type LogState } from '../storage/store.js';
+import { logStateOf, openConnectedBank } from './connected-bank.js';
+import type { EpochDetails } from './epoch-metrics.js';
+import { epochsPanel } from './epochs-panel.js';
+import { ResultWriter } from './result-writer.js';
+import { Session } from './session.js';
+import type { ConnectedBank } from './types.js';
+
+/** The epochs of a node. */
+export class ReconciliationJob implements MainJob {
+  readonly name = 'reconciliation';
+  readonly unit = 'epoch';
+  readonly channels = ['epochs', 'oprf', 'start-barrier', 'succession', 'receipts'] as const;
+  readonly panel: MainPanel;
+  readonly schedule: Schedule;
+  readonly #results: ResultWriter;
+  #config: NodeConfig;
+  /** The latest session, which is kept after its end for the status. */
+  #session: Session | null = null;
+  #bank: ConnectedBank | null = null;
+  /** The feed of a program that has called `apply`. */
+  #feed: ProgramFeed | null = null;
+
+  /** @throws `INPUT_UNREADABLE` */
+  constructor(private readonly context: JobContext) {
+    const { config } = context.setup;
+    this.#config = config;
+    this.#results = new ResultWriter(config);
+    this.schedule = cronSchedule(config.epochs, this.#results.progress.since);
+    this.panel = epochsPanel(context.monitor, this);
+  }
+
+  get current(): number | null {
+    return this.#session?.epoch ?? null;
+  }
+
+  get requestable(): number {
+    const { epoch, barrier } = this.#session!;
+    return Math.max(epoch, barrier.board.epoch);
+  }
+
+  get published(): number {
+    return this.#results.progress.published;
+  }
+
+  get unwritten(): number {
+    return this.#results.pending.length;
+  }
+
+  get hasCompleteResult(): boolean {
+    return this.#session?.last?.isComplete === true;
+  }
+
+  get mayLeave(): boolean {
+    return this.#session!.mayLeave && !this.#isCollecting;
+  }
+
+  get notReadyReason(): string | null {
+    const session = this.#session;
+    if (!session || !(this.context.setup.records ?? this.#config.data)) return null;
+    return session.reader.feed?.problem ?? session.notReadyReason;
+  }
+
+  /** The state that the page and the metrics show. */
+  get details(): EpochDetails {
+    const session = this.#session;
+    return session ? { oprf: session.oprf, feed: session.reader.feed, evidence: session.evidence } : {};
+  }
+
+  get #isCollecting(): boolean {
+    return this.#bank!.collector.isPending(this.#session!.epoch);
+  }
+
+  /**
+   * Takes a program's changes. From the first call on, the node reads its records from them.
+   * @throws the errors of `ProgramFeed.apply`
+   */
+  apply(changes: Iterable<TableChange>, watermark: Date): void {
+    const { manifest } = this.#session?.consortium ?? this.context.monitor.status();
+    this.#feed ??= new ProgramFeed();
+    this.#session?.reader.follow(this.#feed);
+    this.#feed.apply(manifest.schema, changes, watermark);
+  }
+
+  /**
+   * Requests the OPRF transcript for a record's key, which a receipt of absence needs.
+   * @throws an error of the OPRF host, or the error that stopped the node
+   */
+  async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
+    if (!this.#bank) throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
+    this.context.log.write('info', 'transcript requested');
+    return expectOprf(this.#bank.oprf).transcript(keyDigest);
+  }
+
+  expectedLog(consortium: ConsortiumConfiguration): Promise<LogState> {
+    return logStateOf(this.#config, consortium);
+  }
+
+  async open(options: OpenJobOptions): Promise<void> {
+    const { setup } = this.context;
+    const { consortium, service } = options;
+    const { config } = service;
+    const dependencies = { ...service, results: this.#results, schedule: this.schedule };
+    const session = new Session(consortium, dependencies, setup.suite);
+    this.#config = config;
+    this.#session = session;
+    if (this.#feed) session.reader.follow(this.#feed);
+    else if (config.data?.publication && !setup.records)
+      session.reader.follow(new PostgresFeed(config, consortium.manifest.schema));
+    this.#bank = await openConnectedBank(setup, session, dependencies, options);
+  }
+
+  async resume(): Promise<void> {
+    await this.#session!.resume(this.#bank!);
+    this.#results.save();
+  }
+
+  resend(): void {
+    this.#session?.step({ type: 'resend' });
+  }
+
+  /** Looks for the mark that a read of the records, of a result or of a receipt leaves, in any process. */
+  damage({ chain }: ConsortiumConfiguration): string | null {
+    const isDamaged = isMarkedDamaged(basesPath(storeFolder(this.#config.directory, chain.epoch)));
+    return isDamaged ? 'the store of bases is damaged, so the table is fetched again' : null;
+  }
+
+  async tick({ isStopping, isPrepared }: Tick): Promise<void> {
+    const session = this.#session!;
+    const bank = this.#bank!;
+    await session.tick(bank, isPrepared && !isStopping);
+    await bank.collector.tick(session.epoch);
+  }
+
+  publish(onWritten: () => void): void {
+    this.#results.flush((epoch, folder) => {
+      onWritten();
+      this.context.log.write('info', 'results written', { epoch, folder });
+    });
+  }
+
+  prune(): void {
+    const { consortium, base } = this.#session!;
+    this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
+    const firstEpochs = configurationsUpTo(consortium).map(({ chain }) => chain.epoch);
+    this.#results.pruneBases(firstEpochs, base?.summary.root ?? null, this.#bank!.pruneBases);
+  }
+
+  hasReached({ once, until = Number.POSITIVE_INFINITY }: StopCondition): boolean {
+    const { epoch, last, barrier } = this.#session!;
+    if (epoch > until) return true;
+    if (!once || !last) return false;
+    // A bank that began its epoch only after the others had sealed it keeps running for the epoch that they now request.
+    return !(last.wasLate && barrier.board.wishedRun(epoch) > 0);
+  }
+
+  isNeeded(awaitsAll: boolean): boolean {
+    const session = this.#session!;
+    return this.#isCollecting || session.isNeeded || (awaitsAll && session.isAnyBankBehind);
+  }
+
+  async propose(read: ReadSuccessor): Promise<void> {
+    const session = this.#session!;
+    const { epoch, consortium, proposal } = session;
+    const file = join(this.#config.successors, `${epoch}.manifest.json`);
+    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
+    // The consent to a manifest ends when its file is removed or replaced.
+    if (proposal) session.propose(null);
+    if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
+    session.propose({ epoch, manifest: await read(file, epoch), modifiedAt });
+  }
+
+  onSwitched({ chain }: ConsortiumConfiguration): void {
+    const from = this.#session!.epoch;
+    if (from < chain.epoch) this.context.log.alert('warn', 'epochs skipped', { from, next: chain.epoch });
+  }
+
+  async close(): Promise<void> {
+    const bank = this.#bank;
+    this.#bank = null;
+    await Promise.all([this.#session?.reader.close(), bank?.close()]);
+  }
+}

@@ -1,0 +1,23 @@
+import { followReconfiguration } from '../../protocol/reconfiguration/document.js';
+import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { asInput, usageError } from '../../system/errors.js';
+import type { ConsortiumRules } from '../service/consortium-rules.js';
+
+/** The rules of a consortium that reconciles a table. Its manifest changes between two epochs. */
+export const TABLE_RULES: ConsortiumRules = {
+  unit: 'epoch',
+  takesRecords: true,
+  takesPartitions: true,
+  needsRecords: ({ epochs, replication }) => Boolean(epochs) || !replication,
+  succession: {
+    job: 'reconciliation',
+    firstEpoch: (_, given) => given ?? usageError('--epoch is required: the consortium runs epochs'),
+    describeSwitch: (epoch) => `epoch ${epoch - 1} is sealed`,
+    verify(previous, json, file, suite) {
+      const next = asInput(file, () => followReconfiguration(previous, json, suite));
+      const { succession, seal } = json as { succession: string; seal: unknown };
+      const { manifest } = previous;
+      return { ...next, members: { succession, seal: sealDocument(manifest, readSeal(seal, manifest)) } };
+    },
+  },
+};

@@ -1,0 +1,68 @@
+/** The interface through which the commands that set up a consortium follow the rules of its kind. */
+
+import type { Schema } from '../../data/schema/schema-types.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
+import type { ProofsMode } from '../../protocol/config/proof-terms.js';
+import type { Succession } from './reconfiguration.js';
+
+/** The settings with which a consortium is created. `concordat manifest --help` describes each. */
+export interface Settings {
+  readonly profile?: Profile | undefined;
+  readonly records?: number | undefined;
+  readonly name?: string | undefined;
+  readonly faults?: number | undefined;
+  readonly delta?: number | undefined;
+  readonly statistics?: StatisticsMode | undefined;
+  readonly maxDifferences?: number | undefined;
+  readonly disclosureRateLimit?: number | undefined;
+  readonly oprfBudget?: number | undefined;
+  readonly oprfAllowance?: number | undefined;
+  readonly oprfPeriod?: number | undefined;
+  readonly proofs?: ProofsMode | undefined;
+  readonly ceremony?: string | undefined;
+  readonly provingTime?: number | undefined;
+  readonly provenRows?: number | undefined;
+  readonly roles?: string | undefined;
+}
+
+/** The name of a setting. */
+export type SettingName = keyof Settings;
+
+/** Formats a setting, with a value if one is given, as the user has to write it. Error messages use it. */
+export type Spelling = (name: SettingName | 'schema', value?: string) => string;
+
+/** The consortium that is being created. */
+export interface NewConsortium {
+  readonly schema: Schema;
+  /** The banks, in the order in which they will be given to `proposeManifest`. */
+  readonly banks: readonly { readonly id: string }[];
+  /** The manifest in force, if this is its successor. */
+  readonly predecessor?: Manifest | undefined;
+  readonly spell: Spelling;
+}
+
+/** The members of `consortium.json` that decide what a node does. */
+interface NodeTerms {
+  readonly epochs?: object | undefined;
+  readonly replication?: { readonly machine?: string | undefined } | undefined;
+}
+
+/** The rules of one kind of consortium. Each method that expects something throws `USAGE_INVALID`. */
+export interface ConsortiumRules {
+  /** The word for the work that yields one result, such as `epoch`. */
+  readonly unit: string;
+  readonly succession: Succession;
+  /** Whether a node can be given records. */
+  readonly takesRecords: boolean;
+  /** Whether the records can be split into partitions. */
+  readonly takesPartitions: boolean;
+  /** Returns whether a node with these terms cannot run without records. */
+  needsRecords(terms: NodeTerms): boolean;
+  /** Checks the settings of a manifest, before anybody signs it. */
+  expectSettings?(settings: Settings, consortium: NewConsortium): void;
+  /** Checks that a node could run with the terms in `file`, among so many banks. */
+  expectNodeTerms?(terms: NodeTerms, banks: number, file: string): Promise<void>;
+  /** Creates the files that a new node needs in its state folder, beside the bank's store. */
+  createState?(directory: string, manifest: Manifest, bank: string): Promise<void>;
+}

@@ -1,0 +1,68 @@
+/** The inputs with which a job checks its part of a node's configuration. */
+
+import type { Suite } from '../../protocol/signing/suite.js';
+import { formatPosition } from '../../system/errors.js';
+import type { LogState } from '../storage/store.js';
+import type { readConfig } from './config.js';
+import type { BadRowHandler, ExportSettings } from './data-source.js';
+import type { NodeSetup } from './job.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
+
+/** The options of `inspectNode`. */
+export interface InspectOptions {
+  /**
+   * Whether to also check what a running node would wait for: the export, the OPRF key share and
+   * upcoming manifests.
+   */
+  readonly thorough?: boolean;
+  /** The state of the write-ahead log as given by `--log`. Without it, a log must exist. */
+  readonly log?: LogState | undefined;
+  /** Whether to accept a configuration that leaves the records or the transport to a program. */
+  readonly embedded?: boolean;
+  /** The program's records, which take the place of `data`. */
+  readonly records?: NodeSetup['records'];
+  /** The program's transport, which takes the place of `transport`, `listen` and `peers`. */
+  readonly transport?: NodeSetup['transport'];
+  /** The keystore's password, which takes the place of `keys.passwordFile`. */
+  readonly password?: string | undefined;
+  /** The PIN of the hardware token, which takes the place of `keys.pinFile`. */
+  readonly pin?: string | undefined;
+}
+
+/** A configuration, with the problems that have been found in it so far. */
+export type CheckedConfig = ReturnType<typeof readConfig>;
+
+/** A check of a node's configuration that is under way. */
+export interface Inspection {
+  readonly checked: CheckedConfig;
+  /** The configuration in force, unless its files are unreadable. */
+  readonly consortium: ConsortiumConfiguration | undefined;
+  readonly suite: Suite;
+  readonly options: InspectOptions;
+  /** The first epoch whose results the node lacks. */
+  readonly epoch: number;
+}
+
+/** The number of bad rows that are reported individually. The rest are only counted. */
+const MAX_ROWS = 100;
+
+/** Returns whether a member was left out, as opposed to being invalid. */
+export const isAbsent = ({ valid, problems }: CheckedConfig, member: keyof CheckedConfig['valid']): boolean =>
+  !valid[member] && !problems.some((each) => each.member.startsWith(member));
+
+/** Returns whether no problem has been found with a member. */
+export const isUsable = ({ problems }: CheckedConfig, member: string): boolean =>
+  !problems.some((each) => each.member === member);
+
+/** Returns the settings for a trial read of the export, and the handler that reports its bad rows. */
+export function trialRead(checked: CheckedConfig): { settings: ExportSettings; onBadRow: BadRowHandler } {
+  const { data, bank = '' } = checked.valid;
+  let rows = 0;
+  const settings = { data, bank, epochs: checked.valid.epochs };
+  const onBadRow: BadRowHandler = ({ file, line, column, reason }) => {
+    // The first bad row is already named in the reader's error.
+    if (!data?.skipBadRows && rows++ > 0 && rows <= MAX_ROWS)
+      checked.report('data.source', `${formatPosition(file, line, column)}: ${reason}`);
+  };
+  return { settings, onBadRow };
+}

@@ -1,0 +1,174 @@
+/**
+ * The interface between a node's service and its jobs. A job is something that a bank does for its consortium:
+ * reconciling a table, matching, or running the replicated log and decisions. The service holds a list of jobs, and
+ * does not know which they are. `../jobs/registry.ts` chooses them.
+ *
+ * A job lives as long as the service. It is opened and closed once for each session, which lasts until the manifest
+ * changes or a transient error occurs.
+ */
+
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Schedule } from '../../protocol/barrier/time.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import type { Channel } from '../host/channels.js';
+import type { NodeOptions } from '../host/node-options.js';
+import type { Transport } from '../host/transport.js';
+import type { Monitor } from '../operator/monitor.js';
+import type { MainPanel, Panel } from '../operator/panel.js';
+import type { LogState } from '../storage/store.js';
+import type { TransportFactory } from '../transport/types.js';
+import type { ConfigSource, NodeConfig } from './config.js';
+import type { Keyring } from './keyring.js';
+import type { SessionLinks } from './links.js';
+import type { NodeLog } from './logger.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
+import type { RecordsFunction } from './records-function.js';
+
+/** The validated inputs with which a node starts. */
+export interface NodeSetup {
+  /** The origin of `config`, which is read again when the manifest changes. */
+  readonly source: ConfigSource;
+  readonly config: NodeConfig;
+  readonly consortium: ConsortiumConfiguration;
+  readonly suite: Suite;
+  readonly keyring: Keyring;
+  readonly proving: Pick<NodeOptions, 'prover'>;
+  /** The program's function that returns the bank's records. It takes the place of `config.data`. */
+  readonly records?: RecordsFunction | undefined;
+  /** Computes a result under the program's custom rules. */
+  readonly reconcile?: NodeOptions['reconcile'] | undefined;
+  /** Creates the jobs that the node runs. */
+  readonly createJobs: CreateJobs;
+  /** The caller's transport. It replaces the settings `transport`, `listen` and `peers`. */
+  readonly transport?: TransportFactory | undefined;
+}
+
+/** Creates a node's jobs, without opening them. The main job comes first. */
+export type CreateJobs = (context: JobContext) => readonly [MainJob, ...Job[]];
+
+/** The parts of the service that a job has from its creation on. */
+export interface JobContext {
+  readonly setup: NodeSetup;
+  readonly log: NodeLog;
+  readonly monitor: Monitor;
+}
+
+/** The settings of a session, and the calls by which a job reaches the service. */
+export interface ServiceCalls {
+  readonly config: NodeConfig;
+  readonly log: NodeLog;
+  readonly monitor: Monitor;
+  readonly records?: RecordsFunction | undefined;
+  /** Tells the embedding program of an error that does not end the session. */
+  report(error: unknown): void;
+  /** Returns whether the operator has requested this epoch. */
+  isRequested(epoch: number): boolean;
+  /** Triggers the next tick without waiting for its interval. */
+  wake(): void;
+  /** Ends the session with an error. */
+  fail(failure: unknown): void;
+}
+
+/** The inputs with which a job is opened for a session. */
+export interface OpenJobOptions {
+  readonly consortium: ConsortiumConfiguration;
+  readonly service: ServiceCalls;
+  readonly secrets: BankSecrets;
+  readonly links: SessionLinks;
+  /** The job's part of the links. It carries whole frames of the job's channels. */
+  readonly transport: Transport;
+  /** The state that the operator gave with `--log`, if any. */
+  readonly statedLog: LogState | undefined;
+  /** The state in which the bank's write-ahead log of this manifest is opened. */
+  readonly bankLog: LogState;
+}
+
+/** Reads a manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
+export type ReadSuccessor = (file: string, epoch: number) => Promise<Manifest>;
+
+/** One job of a bank. */
+export interface Job {
+  /** The name by which a `Succession` refers to the job. */
+  readonly name: string;
+  /** The channels whose frames the job receives. */
+  readonly channels: readonly Channel[];
+  /** The job's HTTP routes and metrics. */
+  readonly panel: Panel;
+  /** Whether the job has a write-ahead log beside the bank's, so that `--log new` may be meant for it alone. */
+  readonly hasOwnLog?: boolean;
+  /** The reason why the job has stopped while the others go on, or null. */
+  readonly failure?: string | null;
+  /** The reason why the job could not do its work now, or null. */
+  readonly notReadyReason: string | null;
+  /** Returns the configuration before the latest one if the job has not finished with it, and otherwise null. */
+  unfinishedConfiguration?(): ConsortiumConfiguration | null;
+  /** Opens the job's stores and starts its transport. Jobs are opened in the order of their list. */
+  open(options: OpenJobOptions): Promise<void>;
+  /** Tells the job that a peer may have missed messages. */
+  resend?(): void;
+  /** Describes damage to the job's files that opening it again repairs. Returns null if there is none. */
+  damage?(consortium: ConsortiumConfiguration): string | null;
+  /** Throws if the job could not go on under a successor. A node asks before it consents. */
+  expectCanFollow?(consortium: ConsortiumConfiguration, successor: Manifest): void;
+  /** Looks for a manifest that the operator has placed, and consents to it. Only the succession's job is asked. */
+  propose(read: ReadSuccessor): Promise<void>;
+  /** Hands the job's state to a verified successor. It is called until it returns true. */
+  handOver?(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean>;
+  /** Tells the succession's job that the node has switched to another configuration. */
+  onSwitched?(next: ConsortiumConfiguration): void;
+  /** Closes whatever is open. It is also called if `open` failed or was not reached. */
+  close(): Promise<void>;
+}
+
+/** The results after which a node stops by itself. */
+export interface StopCondition {
+  /** Whether to request one epoch and stop after it. */
+  readonly once?: boolean | undefined;
+  /** The last epoch to request. The node stops when it is sealed. */
+  readonly until?: number | undefined;
+}
+
+/** The state of the service at a tick. */
+export interface Tick {
+  readonly isStopping: boolean;
+  /** Whether the node has records, has written all earlier results, and has looked for a successor. */
+  readonly isPrepared: boolean;
+}
+
+/** The job that holds the bank's store, reads its records, and writes numbered results. A node has exactly one. */
+export interface MainJob extends Job {
+  readonly panel: MainPanel;
+  /** The word for the work that yields one result, such as `epoch`. */
+  readonly unit: string;
+  readonly schedule: Schedule;
+  /** The number of the result that is being worked on, or of the next one. It is null until it is known. */
+  readonly current: number | null;
+  /** The number of the result that a request would be for. */
+  readonly requestable: number;
+  /** The number of the first result that has not been written. */
+  readonly published: number;
+  /** The count of results that wait to be written. */
+  readonly unwritten: number;
+  /** Whether the last result that this bank worked on is complete. */
+  readonly hasCompleteResult: boolean;
+  /** Whether the node may leave its manifest now. */
+  readonly mayLeave: boolean;
+  /** Returns the state in which the bank's write-ahead log should be, if the operator did not state it. */
+  expectedLog(consortium: ConsortiumConfiguration): Promise<LogState>;
+  /** Recovers the job's position, once all jobs are open. */
+  resume(): Promise<void>;
+  /** Does the work that is due. */
+  tick(state: Tick): Promise<void>;
+  /** Writes the results that wait. It is also called after `close`. */
+  publish(onWritten: () => void): void;
+  /** Deletes the results that are no longer to be kept. */
+  prune(): void;
+  /** Returns whether the job has the results after which the node is to stop. */
+  hasReached(condition: StopCondition): boolean;
+  /**
+   * Returns whether other banks rely on this one, so that it should not stop yet.
+   * @param awaitsAll whether banks that are not linked count too
+   */
+  isNeeded(awaitsAll: boolean): boolean;
+}

@@ -1,0 +1,169 @@
+/** The links of one session. The jobs share them, each on its own channels. */
+
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { type Channel, channelRefusal, decodeFrame } from '../host/channels.js';
+import type { Transport } from '../host/transport.js';
+import type { Monitor } from '../operator/monitor.js';
+import { tlsTransport } from '../transport/tls.js';
+import {
+  LINK_REFUSALS,
+  type LinkEvent,
+  type Membership,
+  type PeerTransport,
+  type TransportFactory,
+} from '../transport/types.js';
+import type { NodeConfig } from './config.js';
+import type { NodeLog } from './logger.js';
+
+/** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
+const MAX_LOGGED_FLAPS = 8;
+
+/**
+ * Creates this bank's links under a manifest.
+ * @param peers addresses that the settings have gained since the session began
+ */
+export type LinksFor = (membership: Omit<Membership, 'bank'>, peers?: NodeConfig['peers']) => PeerTransport;
+
+/** The inputs with which a session creates its links. */
+interface LinksOptions {
+  readonly manifest: Manifest;
+  readonly secrets: BankSecrets;
+  readonly config: NodeConfig;
+  /** The caller's transport, if there is one. */
+  readonly transport: TransportFactory | undefined;
+  /** The channels that some job serves. A frame of any other is refused. */
+  readonly channels: readonly Channel[];
+  readonly log: NodeLog;
+  readonly monitor: Monitor;
+  /** Called when a peer may have missed messages. */
+  readonly resend: () => void;
+}
+
+/** Passes each frame to the job that serves its channel, counts the traffic, and logs the events of the links. */
+export class SessionLinks {
+  /** Creates further links, under the previous or the next manifest. */
+  readonly linksFor: LinksFor;
+  readonly #links: PeerTransport;
+  readonly #receivers = new Map<Channel, Parameters<Transport['start']>[0]>();
+  #started: Promise<void> | null = null;
+
+  constructor(private readonly options: LinksOptions) {
+    const { transport, config, manifest, secrets } = options;
+    this.linksFor = linkFactoryOf(transport, config, (event) => this.report(event));
+    this.#links = this.linksFor({ manifest, identity: secrets });
+  }
+
+  /**
+   * Returns the transport of one job. The links start with the first job that starts its transport. A frame for a
+   * job that is not running is dropped, as if its bank were restarting.
+   */
+  transportOf(channels: readonly Channel[]): Transport {
+    const { manifest, monitor } = this.options;
+    return {
+      start: (receive) => {
+        for (const channel of channels) this.#receivers.set(channel, receive);
+        this.#started ??= Promise.resolve(this.#links.start((from, bytes) => this.#receive(from, bytes)));
+        return this.#started;
+      },
+      send: (to, bytes) => {
+        monitor.message('sent', manifest.banks[to]!.id, bytes.length);
+        this.#links.send(to, bytes);
+      },
+      stop: () => {
+        for (const channel of channels) this.#receivers.delete(channel);
+      },
+    };
+  }
+
+  /** Returns the indices of the banks whose link is up. */
+  linked(): number[] {
+    return this.#links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
+  }
+
+  /** Returns advice for the operator if f + 1 peers reject this bank's links, and otherwise null. */
+  rejection(): string | null {
+    return describeRejection(this.#links, this.options.manifest.faults);
+  }
+
+  /** Logs and counts an event of a link. */
+  report(event: LinkEvent): void {
+    onLinkEvent(event, this.options);
+  }
+
+  async stop(): Promise<void> {
+    if (this.#started) await this.#links.stop();
+  }
+
+  #receive(from: number, bytes: Uint8Array): void {
+    const { manifest, channels, log, monitor } = this.options;
+    const peer = manifest.banks[from]!.id;
+    monitor.message('received', peer, bytes.length);
+    const { channel } = decodeFrame(bytes);
+    if (channel && channels.includes(channel)) {
+      this.#receivers.get(channel)?.(from, bytes);
+      return;
+    }
+    const refusal = channelRefusal(from, channel);
+    monitor.output(refusal);
+    log.throttled('info', 'message refused', { peer, code: refusal.code });
+  }
+}
+
+/**
+ * Returns the function that creates a session's links, over the caller's transport if there is one, and
+ * otherwise over the one that the settings describe.
+ */
+function linkFactoryOf(
+  transport: TransportFactory | undefined,
+  config: NodeConfig,
+  onEvent: (event: LinkEvent) => void,
+): LinksFor {
+  const { bank, listen } = config;
+  if (transport) return (membership) => transport.links({ onEvent, ...membership, bank });
+  const tcp = tlsTransport({ listen: listen!, peers: config.peers });
+  return (membership, peers) => {
+    if (peers) tcp.setPeers({ ...config.peers, ...peers });
+    return tcp.links({ onEvent, ...membership, bank });
+  };
+}
+
+/**
+ * Explains that f + 1 peers, and so an honest one, reject this bank's links. Returns null if fewer do. A peer
+ * gives no reason to a caller that it cannot authenticate, so the cause is only likely.
+ */
+function describeRejection(links: PeerTransport, faults: number): string | null {
+  const rejecting = links.status().peers.filter(({ reason }) => reason === 'rejected');
+  if (rejecting.length <= faults) return null;
+  const names = rejecting.map(({ bank }) => bank).join(', ');
+  return (
+    `its links are rejected by ${names}, probably because they run another manifest. If this lasts, ask ` +
+    'their operators. If this bank was removed, stop this node, and ask them what became of its last submissions'
+  );
+}
+
+function onLinkEvent(event: LinkEvent, { log, monitor, resend }: LinksOptions): void {
+  const peer = event.bank;
+  if (event.type === 'up') {
+    log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
+    resend();
+  } else if (event.type === 'down') {
+    log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
+    monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
+  } else {
+    const { reason: code, address, count, cause } = event;
+    if (code === 'queue-full') resend();
+    monitor.linkRefused(code, count);
+    if (code === 'second-copy' || code === 'own-second-copy') {
+      log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });
+      return;
+    }
+    monitor.notice(
+      code === 'unreachable' ? 'info' : 'warn',
+      `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
+    );
+    // The transport has already merged repeated refusals, so this is not throttled.
+    const reason = cause === undefined ? LINK_REFUSALS[code] : `${LINK_REFUSALS[code]}: ${cause}`;
+    log.write('warn', 'link refused', { peer, address, count, code, reason });
+  }
+}

@@ -1,0 +1,84 @@
+/** The function from which a bank that a program has opened gets its records. */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema-types.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { usageError } from '../../system/errors.js';
+import { bankError } from './bank-error.js';
+
+/**
+ * The argument of the `records` function of {@link openBank}.
+ *
+ * @category Running a bank
+ * @stable
+ */
+export interface RecordsRequest {
+  /** The epoch that the records are for or, in bilateral matching, the period. */
+  readonly epoch: number;
+  /**
+   * The time that names the run, which is the same at all banks: the scheduled time or, for a requested epoch,
+   * the start of the minute of the request. It is the current time if there is no run, as when OPRF outputs are
+   * requested ahead of an epoch. For a period it is this bank's scheduled time, or else the current time.
+   * For a bank that calls `apply` it is always the current time.
+   */
+  readonly run: Date;
+  /** Aborts when the records are no longer needed: the run is superseded, the epoch is sealed, or the bank closes. */
+  readonly signal: AbortSignal;
+}
+
+/** Rows, or a dataset that was built from them. */
+type Records<R> = Iterable<R> | AsyncIterable<R> | Dataset;
+
+/** A program's function that returns a bank's records, with the schema that the program expects, if it gave one. */
+export interface RecordsFunction {
+  readonly read: (request: RecordsRequest) => Records<object> | PromiseLike<Records<object>>;
+  readonly schema: Schema | undefined;
+}
+
+/**
+ * Checks that a program's schema, if it gave one, is the manifest's.
+ * @throws `SCHEMA_MISMATCH`
+ */
+export function expectSchema(schema: Schema | undefined, manifest: Manifest, epoch: number): void {
+  if (!schema || equalBytes(schema.digest, manifest.schema.digest)) return;
+  const { name, version } = manifest.schema;
+  throw bankError(
+    { code: 'SCHEMA_MISMATCH', epoch },
+    `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
+  );
+}
+
+/**
+ * Calls a program's function, and passes its rows to `load`.
+ * @param unit the word for `request.epoch` in an error's message
+ * @throws `SCHEMA_MISMATCH`; `RECORDS_FAILED` if either of the two fails
+ */
+export async function callRecords<T>(
+  { read, schema }: RecordsFunction,
+  request: RecordsRequest,
+  manifest: Manifest,
+  unit: string,
+  load: (records: Records<object>) => Promise<T>,
+): Promise<T> {
+  const { epoch } = request;
+  expectSchema(schema, manifest, epoch);
+  try {
+    const records = await read(request);
+    const isIterable =
+      typeof records === 'object' &&
+      records !== null &&
+      (Symbol.iterator in records || Symbol.asyncIterator in records);
+    if (records instanceof Dataset) {
+      if (!equalBytes(records.schema.digest, manifest.schema.digest))
+        usageError('the dataset has another schema than the manifest');
+    } else if (!isIterable)
+      usageError('records must return an array, an iterable, an async iterable or a Dataset');
+    return await load(records);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for ${unit} ${epoch}: ${reason}`, {
+      cause,
+    });
+  }
+}
