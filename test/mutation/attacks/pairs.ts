@@ -7,12 +7,13 @@ import { pairMessageCodec, pairRecordCodec } from '../../../src/matching/pair/me
 import { deliver, input, Party, schema } from '../../matching/pair/harness.js';
 import type { Attacks } from './attack.js';
 
-/** Sends a numbered message before all others, and returns whether its receiver still has it when its turn comes. */
-function isKept(index: number): boolean {
-  const west = new Party(0).start(input('east', { a: 100 }));
-  const east = new Party(1).start(input('west', { a: -100 }));
+/** Sends the message with index 3 after `delivered` others, and returns whether it is still there when its turn comes. */
+function isKeptAfter(delivered: number): boolean {
+  const west = new Party(0).start(input('east', { a: 100, b: 200, c: 300 }));
+  const east = new Party(1).start(input('west', { a: -100, b: -201, d: 9 }));
+  for (let i = 0; i < delivered; i++) east.deliverTo(west);
   const payload = Uint8Array.of(1, 2, 3);
-  west.receive(encode(pairMessageCodec, { type: 'numbered', index, payload }));
+  west.receive(encode(pairMessageCodec, { type: 'numbered', index: 3, payload }));
   deliver(west, east);
   return west.records
     .map((record) => decode(pairRecordCodec(matchingRules(schema), 'east'), record))
@@ -21,7 +22,7 @@ function isKept(index: number): boolean {
 
 export const pairAttacks = (): Attacks => ({
   'a pair keeps the next three messages for their turn, and no later one': () => [
-    ...(isKept(2) ? [] : ['liveness: a message within the window is dropped']),
-    ...(isKept(3) ? ['memory: a message beyond the window is kept'] : []),
+    ...(isKeptAfter(1) ? [] : ['liveness: a message within the window is dropped']),
+    ...(isKeptAfter(0) ? ['memory: a message beyond the window is kept'] : []),
   ],
 });
