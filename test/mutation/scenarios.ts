@@ -4,7 +4,7 @@ import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { defaultSuite } from '../../src/protocol/signing/suite.js';
-import type { CrashPoint } from '../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../src/sim/hosts/process.js';
 import type { Partition } from '../../src/sim/network/network.js';
 import { ConsensusCampaign } from '../campaign/consensus/run.js';
 import { type ConsensusScenario, drawConsensusScenario } from '../campaign/consensus/scenario.js';

@@ -1,13 +1,13 @@
 import type { Random } from '../../protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
 import type { DecisionVoter } from '../../replication/decisions/terms.js';
-import type { DecisionInput, DecisionOptions } from '../../replication/decisions/types.js';
+import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../replication/decisions/types.js';
 import {
   type DecisionChoice,
   DecisionContext,
   type DecisionVote,
 } from '../../replication/decisions/votes.js';
-import { type Crash, Host } from '../hosts/host.js';
+import { type Crash, HostedProcess, type InputBatch, type SimulatedStep } from '../hosts/process.js';
 import type { NetworkModel } from '../network/network.js';
 import { NO_EFFECTS, type NodeEffects, World } from '../network/world.js';
 import { ByzantineVoters, type DecisionAdversary } from './adversaries.js';
@@ -73,7 +73,7 @@ export class DecisionSimulation {
   vote(bank: number, attempt: number, choice: DecisionChoice, reason = ''): void {
     if (this.world.isDown(bank) || this.decisions.get(bank)!.result.attempt >= attempt) return;
     this.checker.onOpinion(bank, attempt, choice);
-    this.world.inject(bank, this.hosts.get(bank)!.step({ type: 'vote', attempt, choice, reason }));
+    this.world.inject(bank, this.hosts.get(bank)!.enqueue({ type: 'vote', attempt, choice, reason }));
   }
 
   /** Advances the simulation by this many milliseconds. */
@@ -88,8 +88,10 @@ export class DecisionSimulation {
   }
 }
 
+type VoterStep = SimulatedStep & { readonly output: readonly DecisionOutput[] };
+
 /** The simulated host of an honest voter. It crashes at random, and shows the votes that it signs to the checker. */
-class VoterHost extends Host {
+class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   #decision!: Decision;
 
   constructor(
@@ -97,7 +99,7 @@ class VoterHost extends Host {
     private readonly simulation: DecisionSimulation,
     private readonly coalition: ByzantineVoters,
   ) {
-    super();
+    super({ peers: simulation.options.voters.length });
     this.#open([]);
   }
 
@@ -105,36 +107,34 @@ class VoterHost extends Host {
     return NO_EFFECTS;
   }
 
-  message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.step({ type: 'message', from, bytes });
-  }
-
-  protected onTimer(id: string): NodeEffects {
-    return this.step({ type: 'timer', id });
-  }
-
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
     const { checker } = this.simulation;
     this.#open(log);
     for (const vote of this.#ownVotesIn(log)) checker.onSigned(vote);
     checker.onResult(this.voter.bank, this.#decision.result);
-    return this.step({ type: 'resume' });
+    return this.enqueue({ type: 'resume' });
   }
 
   /** Steps the state machine with one input. A crash while sending loses a random half of the messages. */
-  step(input: DecisionInput): NodeEffects {
-    const { checker, options } = this.simulation;
+  protected step([input]: InputBatch<DecisionInput>): VoterStep {
+    const { options } = this.simulation;
     const { persist, send, timers, output } = this.#decision.step(input);
     const crash = persist.length + send.length > 0 ? this.#drawCrash() : undefined;
     const surviving = crash?.during === 'send' ? send.filter(() => options.random.chance(0.5)) : send;
-    const sent = this.carryOut({ persist, send: surviving, timers }, crash);
-    if (crash?.during === 'persist') return this.flush();
-    const sentVotes = this.#ownVotesIn(new Set(sent.map(({ bytes }) => bytes)));
+    return { persist, send: surviving, timers, output, crash };
+  }
+
+  protected onCrash(step: VoterStep, crash: Crash): void {
+    if (crash.during === 'send') this.report(step);
+  }
+
+  protected report({ persist, send, output }: VoterStep): void {
+    const { checker } = this.simulation;
+    const sentVotes = this.#ownVotesIn(new Set(send.map(({ bytes }) => bytes)));
     for (const vote of [...this.#ownVotesIn(persist), ...sentVotes]) checker.onSigned(vote);
     for (const vote of sentVotes) this.coalition.observe(vote);
     for (const each of output) checker.onOutput(this.voter.bank, each);
     if (output.length > 0) checker.onResult(this.voter.bank, this.#decision.result);
-    return this.flush();
   }
 
   #open(log: readonly Uint8Array[]): void {

@@ -19,7 +19,7 @@ import {
 import { wholeDraft } from '../adversaries/toolkit/drafts.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
-import { type CrashPoint, Host } from './host.js';
+import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
 import { SimulatedStore } from './simulated-store.js';
 
 /** The options of a {@link BankNode}. */
@@ -68,8 +68,10 @@ export interface BankNodeOptions {
   readonly onCrash: (crash: CrashPoint, torn: boolean) => void;
 }
 
-/** The simulated host of one bank. It starts the bank's epochs, answers its requests, and applies its adversary if it has one. */
-export class BankNode extends Host {
+type BankStep = Effects & { readonly crash?: CrashPoint };
+
+/** The simulated process of one bank. It starts the bank's epochs, answers its requests, and applies its adversary if it has one. */
+export class BankNode extends HostedProcess<Input, BankStep> {
   readonly #store: SimulatedStore;
   /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
   readonly #latest = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
@@ -85,10 +87,16 @@ export class BankNode extends Host {
   #dataset: Dataset;
   /** The number of inputs that the adversary has seen. */
   #attackSteps = 0;
+  /** Whether the adversary has stopped the bank. That takes effect after the current event. */
+  #isHalting = false;
   #isHalted = false;
+  /** The messages of the current event that the adversary sends later. */
+  readonly #delayed: AdversarialSend[] = [];
+  /** The errors with which the bank has refused to sign a successor. They concern only the caller. */
+  readonly #refusals: unknown[] = [];
 
   constructor(private readonly options: BankNodeOptions) {
-    super(options.crashes, options.mayCrash);
+    super({ peers: options.manifest.size, crashes: options.crashes, mayCrash: options.mayCrash });
     const { create, tools, adversary, manifest, chain, dataset } = options;
     this.#dataset = dataset;
     this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs, options.bases);
@@ -110,7 +118,7 @@ export class BankNode extends Host {
 
   /** Starts the first epoch. */
   start(): NodeEffects {
-    if (this.options.sitsOut) return this.#run();
+    if (this.options.sitsOut) return this.run();
     return this.startEpoch(this.options.chain.epoch, this.options.dataset);
   }
 
@@ -118,11 +126,11 @@ export class BankNode extends Host {
   startEpoch(epoch: number, dataset: Dataset, run = 0): NodeEffects {
     const isMove = this.#latest.has(epoch);
     this.provideDataset(epoch, dataset, run);
-    if (!this.#byzantineCore) return this.#run();
+    if (!this.#byzantineCore) return this.run();
     // The host cannot tell whether a replaced core is still in the epoch, so that core stays in its first run.
     if (isMove) return NO_EFFECTS;
     this.#dataset = dataset;
-    return this.#run({ type: 'start', dataset, run });
+    return this.enqueue({ type: 'start', dataset, run });
   }
 
   /** Stores the dataset of a run without stepping the bank, which may be down. */
@@ -132,7 +140,7 @@ export class BankNode extends Host {
 
   /** Makes the bank ask the others for their seals, as a real node does when the start barrier shows a later epoch. */
   catchUp(): NodeEffects {
-    return this.#run({ type: 'catch-up' });
+    return this.enqueue({ type: 'catch-up' });
   }
 
   /** Returns one page of the encoded sealed epochs, starting at `epoch`. */
@@ -142,15 +150,9 @@ export class BankNode extends Host {
 
   /** Asks the bank to sign that `successor` replaces the manifest from `epoch` on. It replies with a `reconfiguration-signed` output. */
   signReconfiguration(successor: Manifest, epoch: number): NodeEffects {
-    return this.#run({ type: 'reconfigure', successor, epoch });
-  }
-
-  message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.#run({ type: 'message', from, bytes });
-  }
-
-  protected onTimer(id: string): NodeEffects {
-    return this.#run({ type: 'timer', id });
+    const effects = this.enqueue({ type: 'reconfigure', successor, epoch });
+    if (this.#refusals.length > 0) throw this.#refusals.pop();
+    return effects;
   }
 
   /** Catches up with the other banks, and starts the interrupted epoch again with its latest run. */
@@ -161,24 +163,43 @@ export class BankNode extends Host {
     return this.catchUp();
   }
 
-  /** Steps the core with the given inputs, then with the host's answers to its outputs, and then starts any epoch that is due. */
-  #run(...inputs: Input[]): NodeEffects {
-    if (this.#isHalted) return NO_EFFECTS;
-    const delayed: AdversarialSend[] = [];
-    for (let input = inputs.shift() ?? this.#dueStart(); input; input = inputs.shift() ?? this.#dueStart()) {
-      const context = this.#attackContext(input);
-      if (context && this.options.adversary?.accepts?.(context) === false) continue;
-      const crash = this.countStep();
-      const effects = (this.#byzantineCore ?? this.#bank).step(input);
-      const save = () => this.#store.save(effects, this.#bank.chain);
-      if (crash) return this.#crash(crash, effects, save);
-      const outgoing = this.#tamper(context, effects);
-      this.carryOut({ ...effects, send: outgoing.filter(({ after }) => !after) }, undefined, save);
-      delayed.push(...outgoing.filter(({ after }) => after));
-      for (const output of effects.output) inputs.push(...this.#onOutput(output));
+  /** Handles the queued inputs and the answers to their outputs, and then starts any epoch that is due. */
+  protected override runTurns(): void {
+    super.runTurns();
+    for (let start = this.#dueStart(); start; start = this.#dueStart()) {
+      this.host.add(start);
+      super.runTurns();
     }
-    for (const send of delayed) this.later(send.after!, () => ({ send: [send], timers: [] }));
-    return this.flush();
+    for (const { to, bytes, after } of this.#delayed.splice(0))
+      this.later(after!, () => this.environment.send(to, bytes));
+    this.#isHalted = this.#isHalting;
+  }
+
+  protected step([input]: InputBatch<Input>): BankStep | null {
+    if (this.#isHalted) return null;
+    const context = this.#attackContext(input);
+    if (context && this.options.adversary?.accepts?.(context) === false) return null;
+    const crash = this.countStep();
+    let effects: Effects;
+    try {
+      effects = (this.#byzantineCore ?? this.#bank).step(input);
+    } catch (error) {
+      if (input.type !== 'reconfigure') throw error;
+      this.#refusals.push(error);
+      return null;
+    }
+    if (crash) return { ...effects, crash };
+    const outgoing = this.#tamper(context, effects);
+    this.#delayed.push(...outgoing.filter(({ after }) => after));
+    return { ...effects, send: outgoing.filter(({ after }) => !after) };
+  }
+
+  protected override write(step: BankStep): void {
+    this.#store.save(step, this.#bank.chain);
+  }
+
+  protected report({ output }: BankStep): void {
+    for (const event of output) for (const answer of this.#onOutput(event)) this.host.add(answer);
   }
 
   /**
@@ -186,6 +207,7 @@ export class BankNode extends Host {
    * Returns null if an adversary has replaced the core, because such a core is started directly.
    */
   #dueStart(): Input | null {
+    if (this.#isHalted || this.host.isStopped) return null;
     if (this.#byzantineCore || this.#bank.hasAmnesia) return null;
     const { epoch } = this.#bank.next;
     const latest = this.#latest.get(epoch);
@@ -226,7 +248,7 @@ export class BankNode extends Host {
       case 'prove':
       case 'verify': {
         const { answer, after } = this.options.prove(output);
-        this.later(after, () => this.#run(answer), output.job);
+        this.host.setTimer(output.job, after, answer);
         return [];
       }
       case 'amnesia':
@@ -237,22 +259,18 @@ export class BankNode extends Host {
     }
   }
 
-  /** Crashes while carrying out these effects. */
-  #crash(crash: CrashPoint, effects: Effects, save: () => void): NodeEffects {
-    const tornBefore = this.tornWrites;
-    const sent = this.carryOut(effects, crash, save);
+  protected onCrash(effects: BankStep, crash: CrashPoint, isTorn: boolean): void {
     if (crash.disk) this.#store.erase(crash.disk);
     // A real host would lose all outputs, but the checker needs two. It judges the sent messages by whether
     // the core had agreed. It also needs the end of a recovery: once that is in the log, the restarted bank
     // acts on it without reporting it again.
     for (const output of effects.output)
       if (
-        (output.type === 'agreed' && sent.length > 0) ||
+        (output.type === 'agreed' && effects.send.length > 0) ||
         (output.type === 'recovered' && crash.during === 'send')
       )
         this.options.onOutput(this.#bank.index, output);
-    this.options.onCrash(crash, this.tornWrites > tornBefore);
-    return this.flush();
+    this.options.onCrash(crash, isTorn);
   }
 
   /** Returns the adversary's view of an input, or null for an honest bank. */
@@ -280,7 +298,7 @@ export class BankNode extends Host {
       now: now(),
       memory: this.#attackMemory,
       stop: () => {
-        this.#isHalted = true;
+        this.#isHalting = true;
       },
     };
   }

@@ -11,7 +11,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import type { CrashPoint } from './host.js';
+import type { CrashPoint } from './process.js';
 
 /** A period of whole epochs during which an honest bank is down. It then restarts from its stored state. */
 export interface Outage {

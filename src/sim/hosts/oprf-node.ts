@@ -10,9 +10,9 @@ import { OprfServer } from '../../protocol/oprf/server.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
+import type { NodeEffects } from '../network/world.js';
 import type { OprfCrashPoint } from './consortium-options.js';
-import { completedBeforeCrash, Host } from './host.js';
+import { completedBeforeCrash, SimulatedProcess } from './process.js';
 
 /** The OPRF state that a bank's host persists. */
 export interface OprfStorage {
@@ -54,7 +54,7 @@ const GIVE_UP_DELTAS = 24;
  * The simulated host of one bank's OPRF server and client for one round. It starts from its storage in every round, so a budget
  * holds only if it was persisted. Cryptographic jobs take no time.
  */
-export class OprfNode extends Host<OprfCrashPoint> {
+export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
   #server!: OprfServer;
   #client!: OprfClient;
   readonly #deltaMs: number;
@@ -72,25 +72,27 @@ export class OprfNode extends Host<OprfCrashPoint> {
   }
 
   start(): NodeEffects {
-    return this.#step(this.#boot(), null, true);
+    this.#step(this.#boot(), null, true);
+    return this.run();
   }
 
-  protected onRestart(): NodeEffects {
-    return this.#step(this.#boot());
+  protected reboot(): NodeEffects {
+    this.#step(this.#boot());
+    return this.run();
   }
 
   message(from: number, bytes: Uint8Array, isSpoofed = false): NodeEffects {
+    this.#receive(from, bytes, isSpoofed);
+    return this.run();
+  }
+
+  #receive(from: number, bytes: Uint8Array, isSpoofed = false): void {
     const { checker, party } = this.options;
     const received = oprfBodyOf(bytes);
     checker.onDeliver(from, party.bank, bytes);
     if (received?.type === 'request' && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
-    return this.#step(this.#runJobs(machine, machine.receive(from, bytes)), received);
-  }
-
-  /** The OPRF state machines set no timers of their own. */
-  protected onTimer(): NodeEffects {
-    return NO_EFFECTS;
+    this.#step(this.#runJobs(machine, machine.receive(from, bytes)), received);
   }
 
   /** Creates the server and the client from the storage, and returns the requests for the missing outputs. */
@@ -119,12 +121,12 @@ export class OprfNode extends Host<OprfCrashPoint> {
     this.later(RETRY_DELTAS * this.#deltaMs, () => this.#retry(), 'tick');
   }
 
-  #retry(): NodeEffects {
+  #retry(): void {
     this.#stalledMs += RETRY_DELTAS * this.#deltaMs;
     const givesUp = this.#stalledMs > this.options.disruptionMs + GIVE_UP_DELTAS * this.#deltaMs;
-    if (givesUp || this.#client.status.state !== 'asking') return NO_EFFECTS;
+    if (givesUp || this.#client.status.state !== 'asking') return;
     this.#scheduleRetry();
-    return this.#step(this.#runJobs(this.#client, this.#client.tick()));
+    this.#step(this.#runJobs(this.#client, this.#client.tick()));
   }
 
   /** Runs each job among the effects, and replaces it with the effects of its result. */
@@ -137,11 +139,7 @@ export class OprfNode extends Host<OprfCrashPoint> {
   }
 
   /** Carries out the effects of one step in their order, up to a crash if one is planned. */
-  #step(
-    effects: readonly OprfEffect[],
-    received: OprfMessageBody | null = null,
-    isFirstStep = false,
-  ): NodeEffects {
+  #step(effects: readonly OprfEffect[], received: OprfMessageBody | null = null, isFirstStep = false): void {
     const { byzantine, checker, party } = this.options;
     const crash = this.countStep();
     const done = crash ? completedBeforeCrash(effects, crash.share) : effects;
@@ -155,13 +153,14 @@ export class OprfNode extends Host<OprfCrashPoint> {
         later: (deltas, action) => this.later(deltas * this.#deltaMs, () => this.#route(action())),
         cancel: () => this.#client.cancel(),
       };
-      return this.#route(byzantine.attack?.(sends, context) ?? sends);
+      this.#route(byzantine.attack?.(sends, context) ?? sends);
+      return;
     }
     // An answer that was charged but not sent counts as lost by the network. The client may fetch it again in any period.
     for (const effect of done[0]?.type === 'persist' ? effects : done)
       if (effect.type === 'send') checker.onSend(party.bank, effect.bytes);
     if (crash) this.goDown(crash.downMs);
-    return this.#route(sends);
+    this.#route(sends);
   }
 
   /** Keeps the counters, the evidence or the outputs that an effect contains. */
@@ -181,13 +180,12 @@ export class OprfNode extends Host<OprfCrashPoint> {
   }
 
   /** Sends messages over the network, except for spoofed ones and those between the bank's own client and server. */
-  #route(sends: readonly OprfSend[]): NodeEffects {
+  #route(sends: readonly OprfSend[]): void {
     const { party, spoof } = this.options;
     for (const { to, bytes, as } of sends) {
       if (as !== undefined) spoof({ to, bytes, as });
-      else if (to === party.bank) this.later(0, () => this.message(to, bytes));
-      else this.send(to, bytes);
+      else if (to === party.bank) this.later(0, () => this.#receive(to, bytes));
+      else this.environment.send(to, bytes);
     }
-    return this.flush();
   }
 }

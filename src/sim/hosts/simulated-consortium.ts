@@ -37,8 +37,8 @@ import { TraceDigest } from '../network/trace.js';
 import { type NodeEffects, observeNode, type RunLimits, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
-import type { CrashPoint } from './host.js';
 import { OprfRounds } from './oprf-rounds.js';
+import type { CrashPoint } from './process.js';
 import { withVoteRoute } from './vote-route.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */

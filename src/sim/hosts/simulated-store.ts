@@ -9,7 +9,7 @@ import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sy
 import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';
 import { logEntryCodec, outlivesItsEpoch, recoveryLog } from '../../protocol/wire/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
-import type { CrashPoint } from './host.js';
+import type { CrashPoint } from './process.js';
 
 /**
  * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, the bases, and the sealed epochs for banks

@@ -16,7 +16,13 @@ import type { OperationInput } from '../../replication/operations/operation.js';
 import { completeOperation } from '../../replication/operations/operation.js';
 import type { StateReader } from '../../replication/operations/state-machine.js';
 import { replicaSetup } from '../../replication/setup.js';
-import { type CrashPoint, Host } from '../hosts/host.js';
+import {
+  type Crash,
+  type CrashPoint,
+  HostedProcess,
+  type InputBatch,
+  type SimulatedStep,
+} from '../hosts/process.js';
 import type { NodeEffects } from '../network/world.js';
 import { ReplicaNode } from '../replication/replica-node.js';
 import { CHANNELS, frame } from './wire.js';
@@ -50,17 +56,17 @@ export interface MatchingNodeOptions {
   readonly mayCrash: () => boolean;
 }
 
+type MatchingStep = MatchingEffects & SimulatedStep;
+
 const LOG_TIMER = 'log:';
 
 /** One party's process. */
-export class MatchingNode extends Host {
+export class MatchingNode extends HostedProcess<MatchingInput, MatchingStep> {
   /** The party's replica, or null if there are two parties. */
   readonly replica: ReplicaNode | null;
   /** The executed state of the replica. */
   readonly state: StateReader | null;
   #bank!: MatchingBank;
-  /** The inputs that wait for the current step to end. */
-  #inbox: MatchingInput[] = [];
   /** The last entry of the log of which the bank has been told. */
   #applied = 0;
   /** The last period for which the party's rows are ready. */
@@ -68,7 +74,7 @@ export class MatchingNode extends Host {
   #isUp = false;
 
   constructor(private readonly options: MatchingNodeOptions) {
-    super(options.crashes, options.mayCrash);
+    super({ peers: options.bank.manifest.size, crashes: options.crashes, mayCrash: options.mayCrash });
     const replica = needsLog(options.bank.manifest) ? createReplica(options) : null;
     this.replica = replica;
     this.state = replica && {
@@ -89,50 +95,41 @@ export class MatchingNode extends Host {
     return this.#open(records, this.replica?.restart());
   }
 
-  message(from: number, framed: Uint8Array): NodeEffects {
+  override message(from: number, framed: Uint8Array): NodeEffects {
     const bytes = framed.subarray(1);
-    if (framed[0] === CHANNELS.matching) this.#inbox.push({ type: 'message', from, bytes });
-    else if (this.options.filter.admits?.(bytes) ?? true)
-      this.#afterReplica(this.replica?.message(from, bytes));
-    return this.#run();
-  }
-
-  protected onTimer(id: string): NodeEffects {
-    if (id.startsWith(LOG_TIMER)) this.#afterReplica(this.replica?.timer(id.slice(LOG_TIMER.length)));
-    else this.#inbox.push({ type: 'timer', id });
-    return this.#run();
+    if (framed[0] === CHANNELS.matching) return super.message(from, bytes);
+    if (this.options.filter.admits?.(bytes) ?? true) this.#afterReplica(this.replica?.message(from, bytes));
+    return this.run();
   }
 
   /** Lets the party begin all periods up to this one, also if it is down. Pass the effects to `World.inject`. */
   allow(period: number): NodeEffects {
     this.#due = Math.max(this.#due, period);
     if (this.#isUp && this.status.phase === 'idle') this.#begin(this.status.period);
-    return this.#run();
+    return this.run();
   }
 
   /** Submits operations to the log, if the party is up. Pass the effects to `World.inject`. */
   submit(operations: readonly OperationInput[]): NodeEffects {
     if (this.#isUp) this.#submit(operations);
-    return this.#run();
+    return this.run();
   }
 
   #open(records: readonly Uint8Array[], ofReplica: NodeEffects | undefined): NodeEffects {
     this.#isUp = true;
     this.#bank = new MatchingBank({ ...this.options.bank, log: this.state, records });
-    this.#inbox = [{ type: 'start' }];
+    this.host.add({ type: 'start' });
     this.#afterReplica(ofReplica);
-    return this.#run();
+    return this.run();
   }
 
   #afterReplica(effects: NodeEffects | undefined): void {
     if (!effects) return;
-    this.carryOut({
-      persist: [],
-      send: effects.send.map(({ to, bytes }) => ({ to, bytes: frame('log', bytes) })),
-      timers: effects.timers.map(({ id, after }) => ({ id: LOG_TIMER + id, after })),
-    });
+    for (const { to, bytes } of effects.send) this.environment.send(to, frame('log', bytes));
+    for (const { id, after } of effects.timers)
+      this.environment.timers.set(LOG_TIMER + id, after, () => this.#afterReplica(this.replica!.timer(id)));
     const { applied } = this.replica!.executor;
-    if (applied !== this.#applied) this.#inbox.push({ type: 'log' });
+    if (applied !== this.#applied) this.host.add({ type: 'log' });
     this.#applied = applied;
   }
 
@@ -141,25 +138,27 @@ export class MatchingNode extends Host {
       this.#afterReplica(this.replica?.submit({ operations: [completeOperation(operation)] }, () => {}));
   }
 
-  #run(): NodeEffects {
-    while (this.#isUp && this.#inbox.length > 0) this.#step(this.#inbox.shift()!);
-    return this.flush();
-  }
-
-  #step(input: MatchingInput): void {
+  protected step([input]: InputBatch<MatchingInput>): MatchingStep {
     const effects = this.options.filter.step(input, this.#bank.step(input));
-    const { persist, timers, submit, output, supersedes } = effects;
+    const { persist, submit, output } = effects;
     const crash = persist.length + submit.length + output.length > 0 ? this.countStep() : undefined;
     const send = effects.send.map(({ to, bytes }) => ({ to, bytes: frame('matching', bytes) }));
-    this.carryOut({ persist, send, timers }, crash, () =>
-      supersedes ? this.log.replace(persist) : this.log.append(persist),
-    );
+    return { ...effects, send, crash };
+  }
+
+  protected override write({ persist, supersedes }: MatchingStep): void {
+    if (supersedes) this.log.replace(persist);
+    else this.log.append(persist);
+  }
+
+  protected report({ submit, output }: MatchingStep): void {
+    this.#submit(submit);
+    for (const each of output) this.#onOutput(each);
+  }
+
+  protected onCrash(step: MatchingStep, crash: Crash): void {
     // A crash late in the step leaves time for the submissions and the outputs, but not for the inputs that follow.
-    if (!crash || (crash.during === 'send' && crash.share >= 0.5)) {
-      this.#submit(submit);
-      for (const each of output) this.#onOutput(each);
-    }
-    if (!crash) return;
+    if (crash.during === 'send' && crash.share >= 0.5) this.report(step);
     this.#isUp = false;
     this.replica?.shutDown();
   }
@@ -168,12 +167,12 @@ export class MatchingNode extends Host {
     if (output.type === 'idle') this.#begin(output.period);
     if (output.type !== 'ended') return;
     this.options.bookkeeper.store(output);
-    this.#inbox.push({ type: 'stored', period: output.period });
+    this.host.add({ type: 'stored', period: output.period });
   }
 
   #begin(period: number): void {
     if (period <= this.#due)
-      this.#inbox.push({ type: 'begin', period, pairs: this.options.bookkeeper.offer(period) });
+      this.host.add({ type: 'begin', period, pairs: this.options.bookkeeper.offer(period) });
   }
 }
 

@@ -9,7 +9,7 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { paceOf } from '../../replication/setup.js';
-import type { CrashPoint } from '../hosts/host.js';
+import type { CrashPoint } from '../hosts/process.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import { SILENT_NODE, World } from '../network/world.js';

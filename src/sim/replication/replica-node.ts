@@ -12,8 +12,8 @@ import type { Executor } from '../../replication/operations/executor.js';
 import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { TaskAnswer } from '../../replication/operations/task.js';
 import { type DurableEntries, MemoryStore } from '../../replication/state/store.js';
-import { type CrashPoint, Host } from '../hosts/host.js';
-import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
+import { type CrashPoint, HostedProcess, type SimulatedStep } from '../hosts/process.js';
+import type { NodeEffects } from '../network/world.js';
 import type { ReplicationChecker } from './checker.js';
 import type { EngineChecker } from './engine-checker.js';
 import { PAYMENT_MACHINE } from './payments.js';
@@ -54,6 +54,8 @@ export interface StoreBackup {
   readonly log: readonly Uint8Array[];
 }
 
+type ReplicaStep = HostEffects & SimulatedStep & { readonly crash: CrashPoint | undefined };
+
 const CONSORTIUM = new Uint8Array(32);
 
 /** A store whose write-ahead log is a simulated one. */
@@ -79,7 +81,7 @@ class SimulatedStore extends MemoryStore {
  * The simulated process of a bank's replica. It runs the same {@link HostedReplica} as a node does, and can
  * crash, even in the middle of a write, and restart.
  */
-export class ReplicaNode extends Host {
+export class ReplicaNode extends HostedProcess<HostInput, ReplicaStep> {
   /** The number of completed state transfers. */
   restored = 0;
   /** Handles a failure that has stopped the replica. Returns false to have it reported as a violation. */
@@ -89,8 +91,8 @@ export class ReplicaNode extends Host {
   /** The option `log` for a start on an empty or replaced store. */
   #statedLog: HostedReplicaOptions['log'];
   #hosted!: HostedReplica;
-  /** The inputs that wait until the executor's tasks are done. It is empty if there are no tasks. */
-  #inbox: HostInput[] = [];
+  /** Whether the executor's tasks are taking their time, during which inputs wait. */
+  #isBusy = false;
   /** The crash that interrupts the current step, if any. */
   #crash: CrashPoint | undefined;
   /** The callers that wait for a result, by ticket. */
@@ -98,7 +100,12 @@ export class ReplicaNode extends Host {
   #nextTicket = 0;
 
   constructor(protected options: ReplicaNodeOptions) {
-    super(options.crashes, options.mayCrash);
+    super({
+      peers: options.replicas,
+      batchInputs: Infinity,
+      crashes: options.crashes,
+      mayCrash: options.mayCrash,
+    });
     this.#statedLog = options.asksPeers ? undefined : 'new';
   }
 
@@ -120,7 +127,7 @@ export class ReplicaNode extends Host {
     this.#crash = undefined;
     this.#hosted = new HostedReplica({ ...this.options, ...rules, store: this.#store, log });
     if (log === 'lost') this.#statedLog = undefined;
-    this.#inbox = [];
+    this.#isBusy = false;
     return this.enqueue({ type: 'start' });
   }
 
@@ -128,12 +135,9 @@ export class ReplicaNode extends Host {
     return this.start();
   }
 
-  message(from: number, bytes: Uint8Array): NodeEffects {
+  /** Queues a message behind all earlier inputs, so that the simulated network alone decides their order. */
+  override message(from: number, bytes: Uint8Array): NodeEffects {
     return this.enqueue({ type: 'message', from, bytes });
-  }
-
-  protected onTimer(id: string): NodeEffects {
-    return this.enqueue({ type: 'timer', id });
   }
 
   /**
@@ -149,7 +153,8 @@ export class ReplicaNode extends Host {
   /** Closes the replica as an operator would, and starts it again a moment later. */
   shutDown(): NodeEffects {
     this.goDown(1);
-    return this.#die({ share: 1 });
+    this.#die({ share: 1 });
+    return this.run();
   }
 
   backUp(): StoreBackup {
@@ -195,28 +200,36 @@ export class ReplicaNode extends Host {
     return effects;
   }
 
-  /** Passes an input to the replica, at once or when its tasks are done. */
-  protected enqueue(input: HostInput): NodeEffects {
-    return this.#inbox.push(input) === 1 ? this.#step() : NO_EFFECTS;
+  /** Handles the inputs at once, or when the executor's tasks are done. */
+  protected override runTurns(): void {
+    const { taskMs } = this.options;
+    while (!this.#isBusy && this.environment.runTurn()) {
+      if (taskMs === 0 || this.host.isIdle) continue;
+      this.#isBusy = true;
+      const finish = (): void => {
+        this.#isBusy = false;
+      };
+      this.later(taskMs, finish, 'host/task');
+    }
   }
 
-  #step(): NodeEffects {
-    const { taskMs } = this.options;
-    do {
-      this.#crash = this.countStep();
-      const { send, timers, output } = this.route(this.#hosted.step(this.#inbox.splice(0)));
-      // The step has written the log already.
-      const sent = this.carryOut({ send, timers, persist: [] }, this.#crash);
-      this.options.engineChecker?.onSent(this.options.index, sent);
-      if (this.#crash) {
-        this.#reportReplayed(output);
-        return this.#die(this.#crash);
-      }
-      for (const event of output) this.#onOutput(event);
-      if (this.#hosted.hasWork) this.#inbox.push({ type: 'work' });
-    } while (taskMs === 0 && this.#inbox.length > 0);
-    if (this.#inbox.length > 0) this.later(taskMs, () => this.#step(), 'host/task');
-    return this.flush();
+  protected step(inputs: readonly HostInput[]): ReplicaStep {
+    this.#crash = this.countStep();
+    const { send, timers, output } = this.route(this.#hosted.step(inputs));
+    // The step has written the log already.
+    return { send, timers, output, persist: [], crash: this.#crash };
+  }
+
+  protected report({ send, output }: ReplicaStep): void {
+    this.options.engineChecker?.onSent(this.options.index, send);
+    for (const event of output) this.#onOutput(event);
+    if (this.#hosted.hasWork) this.host.add({ type: 'work' });
+  }
+
+  protected onCrash({ send, output }: ReplicaStep, crash: CrashPoint): void {
+    this.options.engineChecker?.onSent(this.options.index, send);
+    this.#reportReplayed(output);
+    this.#die(crash);
   }
 
   /**
@@ -232,7 +245,7 @@ export class ReplicaNode extends Host {
     }
   }
 
-  #die({ disk, share }: Pick<CrashPoint, 'disk' | 'share'>): NodeEffects {
+  #die({ disk, share }: Pick<CrashPoint, 'disk' | 'share'>): void {
     // Half of the crashes leave the process time to reject its callers, as a shutdown or a failed write does.
     if (share >= 0.5)
       for (const event of this.#hosted.step([{ type: 'close' }]).output) this.#onOutput(event);
@@ -242,7 +255,6 @@ export class ReplicaNode extends Host {
     const { random } = this.options;
     this.#store.losePower([0, 1, random()][Math.floor(3 * random())]!);
     if (disk === 'lost') this.#store = this.#emptyStore();
-    return this.flush();
   }
 
   #onOutput(output: HostOutput): void {

@@ -1,9 +1,15 @@
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import type { MessageInput, TimerInput } from '../../../src/host/host.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects, OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { type CrashPoint, Host } from '../../../src/sim/hosts/host.js';
+import {
+  type CrashPoint,
+  HostedProcess,
+  type InputBatch,
+  type SimulatedStep,
+} from '../../../src/sim/hosts/process.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
@@ -204,6 +210,7 @@ class ConsensusRun {
   #honestNode(bank: number): SimNode {
     const random = this.#random.fork(`bank/${bank}`);
     const host = new ConsensusHost(
+      this.scenario.banks,
       (log) => this.#core(bank, random, log),
       this.scenario.crashes.filter((each) => each.bank === bank),
       () => this.#world.now < this.scenario.healsAtMs,
@@ -272,30 +279,25 @@ const merged = (effects: readonly NodeEffects[]): NodeEffects => ({
   timers: effects.flatMap(({ timers }) => timers),
 });
 
+type ConsensusInput = { readonly type: 'start' } | MessageInput | TimerInput;
+
 /** The simulated host of an honest bank that runs only consensus. */
-class ConsensusHost extends Host {
+class ConsensusHost extends HostedProcess<ConsensusInput, SimulatedStep> {
   #core: ConsensusCore;
 
   constructor(
+    peers: number,
     private readonly create: (log: readonly Uint8Array[]) => ConsensusCore,
     crashPoints: readonly CrashPoint[],
     mayCrash: () => boolean,
-    private readonly onCrash: () => void,
+    protected readonly onCrash: () => void,
   ) {
-    super(crashPoints, mayCrash);
+    super({ peers, crashes: crashPoints, mayCrash });
     this.#core = create([]);
   }
 
   start(): NodeEffects {
-    return this.#finishStep(this.#core.start());
-  }
-
-  message(from: number, bytes: Uint8Array): NodeEffects {
-    return this.#finishStep(this.#core.message(from, bytes));
-  }
-
-  protected onTimer(id: string): NodeEffects {
-    return this.#finishStep(this.#core.timer(id));
+    return this.enqueue({ type: 'start' });
   }
 
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
@@ -303,10 +305,15 @@ class ConsensusHost extends Host {
     return this.start();
   }
 
-  #finishStep(effects: Effects): NodeEffects {
-    const crash = this.countStep();
-    this.carryOut(effects, crash);
-    if (crash) this.onCrash();
-    return this.flush();
+  protected step([input]: InputBatch<ConsensusInput>): SimulatedStep {
+    return { ...this.#effectsOf(input), crash: this.countStep() };
+  }
+
+  /** The core reports to the checker itself. */
+  protected report(): void {}
+
+  #effectsOf(input: ConsensusInput): Effects {
+    if (input.type === 'start') return this.#core.start();
+    return input.type === 'timer' ? this.#core.timer(input.id) : this.#core.message(input.from, input.bytes);
   }
 }

@@ -1,7 +1,7 @@
 import type { VoteRoute } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { CrashPoint } from '../../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import type { Instability, Partition } from '../../../src/sim/network/network.js';
 import { drawPartitions } from '../epochs/draw-scenario.js';
 import { drawCrashes } from '../epochs/recovery.js';

@@ -2,7 +2,7 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import type { StatisticsMode, VoteRoute } from '../../../src/protocol/config/parameters.js';
 import type { Trigger } from '../../../src/sim/adversaries/combine.js';
 import type { Outage, SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
-import type { CrashPoint } from '../../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import type { Instability, Partition } from '../../../src/sim/network/network.js';
 
 /** A Byzantine bank of a scenario: what it does, and when its attacks act. */

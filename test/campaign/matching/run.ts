@@ -10,7 +10,7 @@ import type { Consortium } from '../../../src/protocol/local/consortium.js';
 
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite, type Suite } from '../../../src/protocol/signing/suite.js';
-import type { CrashPoint } from '../../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import { MatchingSimulation } from '../../../src/sim/matching/simulation.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

@@ -1,7 +1,7 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
 import type { Checkpoint, EngineFactory } from '../../../src/replication/engine/engine.js';
-import type { CrashPoint } from '../../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type {

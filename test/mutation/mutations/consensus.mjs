@@ -63,6 +63,22 @@ export const consensus = [
     alarm: /^integrity:/,
   },
   {
+    name: 'host-sends-before-writing',
+    fault: 'sends the messages of a batch before it writes the batch',
+    guarantee: 'integrity: a restarted bank contradicts what it has sent, and is accused',
+    edits: [
+      {
+        file: 'host/host.ts',
+        find: 'const written =',
+        replace:
+          'for (const { send } of steps) for (const { to, bytes } of send.splice(0)) this.environment.send(to, bytes); const written =',
+      },
+    ],
+    campaign: 'consensus',
+    settings: { harsh: true, crashes: 12 },
+    alarm: /^integrity: \d+ accuses honest/,
+  },
+  {
     name: 'lock-not-persisted',
     fault: 'keeps its lock in memory only',
     guarantee: 'agreement: a restarted bank votes against a value that it helped to decide',

@@ -9,7 +9,7 @@ import type { Successor } from '../../../../src/replication/host/reconfiguration
 import type { LogConfiguration } from '../../../../src/replication/operations/configuration.js';
 import type { ReplicaSetup } from '../../../../src/replication/setup.js';
 import { type AuditAnchor, anchorCodec } from '../../../../src/replication/state/layout.js';
-import type { CrashPoint } from '../../../../src/sim/hosts/host.js';
+import type { CrashPoint } from '../../../../src/sim/hosts/process.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/sim/network/world.js';
 import type { ReplicaBehavior } from '../../../../src/sim/replication/adversary.js';
 import type { EngineChecker } from '../../../../src/sim/replication/engine-checker.js';
