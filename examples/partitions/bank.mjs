@@ -3,16 +3,18 @@
 // consortium.json, with a file that has the columns id and amount, run at the same time:
 //
 //   npx concordat node init examples/partitions/consortium.json --bank north --data north.csv --password-file password
-//   node examples/partitions/bank.mjs north 0 [ADDRESS]
+//   node examples/partitions/bank.mjs north 0 CUT [ADDRESS]
+//
+// CUT is a time after the files were written, such as 2026-03-31T18:00Z, and is the same at all banks.
 import { runEpoch, runWorker } from 'concordat/temporal';
 
-const [folder, epoch, address] = process.argv.slice(2);
+const [folder, epoch, cut, address] = process.argv.slice(2);
 
 // A real bank runs `concordat partitions worker` on each of its machines instead.
 const stop = new AbortController();
 const workers = [1, 2].map(() => runWorker({ folder, address, signal: stop.signal }));
 try {
-  const { root, file } = await runEpoch({ folder, address, epoch: Number(epoch) });
+  const { root, file } = await runEpoch({ folder, address, epoch: Number(epoch), cut: new Date(cut) });
   console.log(`${file} has the root ${root}`);
 } finally {
   stop.abort();

@@ -136,6 +136,8 @@ const BANK: Area = {
     RECORDS_FAILED:
       'Correct the function or its rows. Until then, the other banks seal epochs without your records.',
     RECORDS_LATE: 'Deliver the records sooner, or agree with the other banks on a longer `epochs.gatherMs`.',
+    EXPORT_NOT_AT_CUT:
+      'Finish exports before the cut. Run the next epoch with [a new cut](../guides/partitions.md#run-an-epoch).',
     RESULT_PRUNED:
       'Continue at `next`, and ask another bank to run `concordat export` for the missing epochs. Raise `keepResults` to keep more.',
     RESULT_UNAVAILABLE:
@@ -377,13 +379,14 @@ const PARTITIONS: Area = {
     PARTITIONS_INCOMPLETE: 'Combine exactly one seal for each partition. `concordat partitions run` does so.',
     PARTITION_FOREIGN:
       'List the partitions in order, and use manifests that were in force together at that epoch.',
+    PARTITION_CUT: 'Run the next epoch with [a new cut](../guides/partitions.md#run-an-epoch).',
     PARTITION_EPOCH:
       'Combine seals of one epoch. Run `concordat partitions run --epoch N` until every partition has it.',
     TEMPORAL_PACKAGE_MISSING: INSTALL,
     TEMPORAL_UNAVAILABLE:
       'Check that the service runs, and check `--address`, `--namespace`, `--tls` and `TEMPORAL_API_KEY`.',
     TEMPORAL_EPOCH_FAILED:
-      "Look up the code that the message gives for each partition, and read the workers' logs. Then run `concordat partitions run` again with the same `--epoch`.",
+      "Look up the code that the message gives for each partition, and read the workers' logs. Then run `concordat partitions run` again with the same `--epoch` and `--cut`.",
   },
 };
 

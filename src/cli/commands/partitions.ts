@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { readConfig } from '../../node/service/config.js';
 import { partitionConfig, readPartitionedBank } from '../../node/setup/partitions.js';
 import { runEpoch } from '../../node/temporal/run-epoch.js';
@@ -14,6 +14,7 @@ TEMPORAL_API_KEY gives the service's API key. See docs/guides/partitions.md.`;
 
 interface RunFlags extends TemporalOptions, JsonFlag {
   readonly epoch: number;
+  readonly cut: Date;
   readonly parallel?: number;
   readonly timeout: number;
 }
@@ -35,10 +36,19 @@ export function define(command: Command): void {
   connecting('run')
     .description('Run an epoch of all partitions, and combine their seals.')
     .requiredOption('--epoch <n>', 'the epoch, the same at all banks', wholeNumber(0))
+    .requiredOption('--cut <time>', 'the time of the exports, the same at all banks', parseCut)
     .option('--parallel <n>', 'the most partitions at once (default: all)', wholeNumber(1))
     .option('--timeout <seconds>', 'give a partition up after this time', wholeNumber(1, 10 ** 7), 3600)
     .option('--json', 'print the result as JSON')
     .action((flags: RunFlags) => withJsonFailure(flags, () => run(flags)));
+}
+
+/** Parses a time. It must have a zone, because banks in different zones would otherwise name different cuts. */
+function parseCut(text: string): Date {
+  const cut = new Date(text);
+  const hasForm = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.000)?)?(Z|[+-]\d\d:\d\d)$/.test(text);
+  if (hasForm && cut.getTime() > 0) return cut;
+  throw new InvalidArgumentError('It must be a time with its zone, such as 2026-03-31T18:00Z.');
 }
 
 const apiKey = (): string | undefined => process.env.TEMPORAL_API_KEY || undefined;

@@ -38,7 +38,7 @@ import { ResultStore } from './result-store.js';
 import type { BankHandle, BankStatus, EpochResult, OpenBankOptions } from './types.js';
 
 /** The options that only the command line and Temporal's workers have. */
-interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until' | 'awaitsAll'> {
+interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until' | 'cut' | 'awaitsAll'> {
   /** The terminal on which a password may be asked for. */
   readonly terminal?: KeystoreTerminal;
 }
@@ -98,6 +98,7 @@ export class RunningBank implements BankHandle {
     this.#service = new NodeService(setup, this.#log, {
       once: command.once,
       until: command.until,
+      cut: command.cut,
       awaitsAll: command.awaitsAll,
       log: options.writeAheadLog,
       onError: (error) => this.#report(error),

@@ -13,7 +13,7 @@ import {
 import { encodeRecord, keyDigest } from '../../data/records/record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { scheduledTimeOf } from '../../protocol/barrier/time.js';
+import { scheduledTimeOf } from '../../protocol/signing/run.js';
 import { counted } from '../../report/text/numbers.js';
 import { type BankError, bankError } from '../service/bank-error.js';
 import type { Feed, FeedChange, FeedStatus } from './feed.js';

@@ -23,7 +23,7 @@ import type {
   Tick,
 } from '../service/job.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../service/reconfiguration.js';
-import { cronSchedule } from '../service/schedule.js';
+import { CutSchedule, cronSchedule } from '../service/schedule.js';
 import { isMarkedDamaged } from '../storage/base-store.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import { logStateOf, openConnectedBank } from './connected-bank.js';
@@ -53,7 +53,9 @@ export class ReconciliationJob implements MainJob {
     const { config } = context.setup;
     this.#config = config;
     this.#results = new ResultWriter(config);
-    this.schedule = cronSchedule(config.epochs, this.#results.progress.since);
+    this.schedule = context.cut
+      ? new CutSchedule(context.cut)
+      : cronSchedule(config.epochs, this.#results.progress.since);
     this.panel = epochsPanel(context.monitor, this);
   }
 

@@ -1,9 +1,8 @@
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
-import { scheduledTimeOf } from '../../protocol/barrier/time.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
-import { runOf } from '../../protocol/signing/run.js';
+import { runOf, scheduledTimeOf } from '../../protocol/signing/run.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
 import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';

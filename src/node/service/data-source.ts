@@ -1,14 +1,16 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { scheduledTimeOf } from '../../protocol/signing/run.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
 import type { ScratchOptions } from '../datasets/read-dataset.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
+import { bankError } from './bank-error.js';
 import type { NodeConfig } from './config.js';
 
 /** A bank's whole table, with the diagnostics from reading it. */
@@ -57,6 +59,20 @@ function expectNoRepeats(file: string, repeats: readonly { readonly line: number
   );
 }
 
+/**
+ * Checks that a file is as it was at the cut. Partitions read at different times, so a retry would otherwise seal
+ * later records under the same cut. The time of the last status change is used, because a file that is moved or
+ * copied into place can keep an old modification time.
+ */
+function expectAtCut(path: string, time: number): void {
+  const cut = new Date(time).toJSON();
+  const detail = { code: 'EXPORT_NOT_AT_CUT', cut } as const;
+  if (Date.now() <= time) throw bankError(detail, `the cut ${cut} has not passed yet`);
+  // A symbolic link can be pointed at another old file, so both the link and its target are checked.
+  const changes = [lstatSync, statSync].map((stat) => stat(path, { throwIfNoEntry: false })?.ctimeMs ?? 0);
+  if (Math.max(...changes) > time) throw bankError(detail, `${path} has changed since the cut ${cut}`);
+}
+
 /** The settings with which an export is found and read. */
 export type ExportSettings = Pick<NodeConfig, 'data' | 'bank'> & ReadContext;
 
@@ -71,7 +87,7 @@ export type BadRowHandler = (row: {
 /**
  * Finds the bank's export for an epoch or a period, with its dialect and the selection of rows. Call `expectUnchanged`
  * after reading it.
- * @throws `INPUT_UNREADABLE` if the export is too old
+ * @throws `INPUT_UNREADABLE` if the export is too old; `EXPORT_NOT_AT_CUT`
  */
 export function locateExport({ data, bank, epochs, due }: ExportSettings, schema: Schema, epoch: number) {
   if (!data) inputError('node.json', 'it has no "data", so this node takes part in no epoch');
@@ -86,6 +102,8 @@ export function locateExport({ data, bank, epochs, due }: ExportSettings, schema
   const expiresAt = before !== undefined && maxAgeSeconds ? Math.floor(before) + 1000 * maxAgeSeconds : null;
   const isOld = (): boolean => expiresAt !== null && Date.now() > expiresAt;
   if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
+  const cut = schema.partition && !isUrl(from) ? scheduledTimeOf(due ?? 0) : 0;
+  if (cut > 0) expectAtCut(from, cut);
   const files = tableFiles([file], [bank], { file, schema, dialects: {} });
   return {
     table: applySelection(files, schema, { asOf, where: data.where })[0]!,
@@ -94,6 +112,7 @@ export function locateExport({ data, bank, epochs, due }: ExportSettings, schema
       before === undefined || (existsSync(from) && modifiedAt() === before && !isOld()),
     expectUnchanged(): void {
       if (modifiedAt() !== before) inputError(file, 'it changed while it was read');
+      if (cut > 0) expectAtCut(from, cut);
     },
   };
 }

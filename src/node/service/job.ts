@@ -52,6 +52,8 @@ export interface JobContext {
   readonly setup: NodeSetup;
   readonly log: NodeLog;
   readonly monitor: Monitor;
+  /** The scheduled time of all epochs of a partition's node, in Unix milliseconds. It replaces requests. */
+  readonly cut?: number | undefined;
 }
 
 /** The settings of a session, and the calls by which a job reaches the service. */

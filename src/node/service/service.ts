@@ -20,7 +20,7 @@ import { diskFailureOf } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, readConfig } from './config.js';
-import type { CreateJobs, Job, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
+import type { CreateJobs, Job, JobContext, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
 import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
@@ -32,7 +32,7 @@ import {
 import { nextAttemptAt, TICK_MS } from './schedule.js';
 
 /** The options for one run of a node, which are not part of `node.json`. */
-export interface ServiceOptions extends StopCondition {
+export interface ServiceOptions extends StopCondition, Pick<JobContext, 'cut'> {
   /**
    * Whether a stopping node also waits, for up to `stopMs`, for the banks that are not linked and may lack the last
    * seal. Where nodes run only during an epoch, a bank that restarts would otherwise find nobody to ask for it.
@@ -92,7 +92,7 @@ export class NodeService {
     this.#config = setup.config;
     this.#logState = options.log;
     this.monitor = new Monitor(setup.config.bank, () => this.#status());
-    this.jobs = setup.createJobs({ setup, log, monitor: this.monitor });
+    this.jobs = setup.createJobs({ setup, log, monitor: this.monitor, cut: options.cut });
     this.#main = this.jobs[0];
     this.#consortium = this.#firstOf((job) => job.unfinishedConfiguration?.()) ?? setup.consortium;
     log.onAlert = (level, sentence) => this.monitor.notice(level, sentence);
@@ -205,7 +205,8 @@ export class NodeService {
       records: this.setup.records,
       report: (error) => this.options.onError?.(error),
       isRequested: (epoch) =>
-        this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1),
+        !this.options.cut &&
+        (this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1)),
       wake: () => this.#wake(),
       fail: (error) => {
         failure ??= error;

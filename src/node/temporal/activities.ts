@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { loadBls } from '../../crypto/bls/load.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { sealOverSeals } from '../../protocol/seal/verify-documents.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
@@ -26,7 +27,7 @@ import { nodeFileSystem } from '../storage/file-system.js';
 import { FileLock } from '../storage/lock.js';
 import { claimFolder } from './copy-guard.js';
 import type { LogLine } from './job-process.js';
-import type { Activities, CombinedSeal, SwapResult, TokenSwap } from './workflows.js';
+import type { Activities, CombinedSeal, EpochCut, SwapResult, TokenSwap } from './workflows.js';
 
 /** The time that a node is given to close before it is killed. */
 const CLOSE_TIMEOUT_MS = 60_000;
@@ -34,9 +35,9 @@ const CLOSE_TIMEOUT_MS = 60_000;
 /** Returns the activities of a bank. */
 export function createActivities(bank: PartitionedBank, log: NodeLog): Activities {
   return {
-    runPartition: (partition, epoch) =>
-      asActivity(log, { partition, epoch }, () => runPartition(bank, partition, epoch, log)),
-    combineSeals: (epoch) => asActivity(log, { epoch }, () => combineSeals(bank, epoch)),
+    runPartition: (partition, target) =>
+      asActivity(log, { partition, ...target }, () => runPartition(bank, partition, target, log)),
+    combineSeals: (target) => asActivity(log, { ...target }, () => combineSeals(bank, target)),
   };
 }
 
@@ -47,7 +48,11 @@ async function asActivity<T>(log: NodeLog, subject: LogFields, work: () => Promi
   try {
     return await work();
   } catch (error) {
+    // Temporal counts an activity as cancelled only if it throws the reason of this signal.
+    context.cancellationSignal.throwIfAborted();
     if (error instanceof ApplicationFailure) throw error;
+    // Seals are final, so no further attempt can help. The message has only times.
+    if (isConcordatError(error, 'PARTITION_CUT')) throw otherCut(error.message);
     const fields = errorFields(error);
     log.write('error', 'activity failed', { ...subject, ...fields });
     throw failure(fields.code);
@@ -60,10 +65,24 @@ async function asActivity<T>(log: NodeLog, subject: LogFields, work: () => Promi
 const failure = (code: string, reason = 'the log of the worker says more'): ApplicationFailure =>
   ApplicationFailure.retryable(`${code}: ${reason}`, code);
 
-async function runPartition(bank: PartitionedBank, partition: number, epoch: number, log: NodeLog) {
+const otherCut = (reason: string): ApplicationFailure =>
+  ApplicationFailure.nonRetryable(
+    `PARTITION_CUT: ${reason}; run the next epoch with a new cut`,
+    'PARTITION_CUT',
+  );
+
+async function runPartition(
+  bank: PartitionedBank,
+  partition: number,
+  { epoch, cut }: EpochCut,
+  log: NodeLog,
+) {
   const { client, info, cancellationSignal } = Context.current();
   // The arguments come from Temporal, and become part of a path.
-  if (![partition, epoch].every((each) => Number.isSafeInteger(each) && each >= 0) || partition >= bank.count)
+  if (
+    ![partition, epoch, cut].every((each) => Number.isSafeInteger(each) && each >= 0) ||
+    partition >= bank.count
+  )
     throw ApplicationFailure.nonRetryable('there is no such partition or epoch', 'USAGE_INVALID');
   const config = partitionConfig(bank.folder, partition);
   const { directory } = readConfig(config).orThrow();
@@ -93,7 +112,7 @@ async function runPartition(bank: PartitionedBank, partition: number, epoch: num
   }
   log.write('info', 'partition started', { partition, epoch, attempt: info.attempt });
   let code = 'NODE_STOPPED';
-  await runNode(config, epoch, cancellationSignal, ({ level, event, fields }) => {
+  await runNode(config, { epoch, cut }, cancellationSignal, ({ level, event, fields }) => {
     if (event === 'partition failed') code = String(fields.code);
     log.write(level, event, { partition, ...fields });
   });
@@ -101,9 +120,14 @@ async function runPartition(bank: PartitionedBank, partition: number, epoch: num
 }
 
 /** Runs a partition's node in a child process, and waits until that process has ended. */
-async function runNode(config: string, epoch: number, signal: AbortSignal, onLine: (line: LogLine) => void) {
+async function runNode(
+  config: string,
+  { epoch, cut }: EpochCut,
+  signal: AbortSignal,
+  onLine: (line: LogLine) => void,
+) {
   signal.throwIfAborted();
-  const child = fork(builtProgram('node/temporal/job-process.js'), [config, String(epoch)], {
+  const child = fork(builtProgram('node/temporal/job-process.js'), [config, String(epoch), String(cut)], {
     execArgv: [],
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
@@ -122,7 +146,10 @@ async function runNode(config: string, epoch: number, signal: AbortSignal, onLin
   }
 }
 
-async function combineSeals({ folder, count }: PartitionedBank, epoch: number): Promise<CombinedSeal> {
+async function combineSeals(
+  { folder, count }: PartitionedBank,
+  { epoch, cut }: EpochCut,
+): Promise<CombinedSeal> {
   const suite = defaultSuite(await loadBls());
   const parts = [];
   const incomplete: number[] = [];
@@ -135,6 +162,8 @@ async function combineSeals({ folder, count }: PartitionedBank, epoch: number): 
     if ((read('epoch.json') as { state?: unknown }).state !== 'complete') incomplete.push(partition);
   }
   const combined = await sealOverSeals(parts);
+  if (combined.cut !== cut)
+    throw otherCut(`the epoch was sealed with the cut ${new Date(combined.cut).toJSON()}`);
   const file = combinedSealFile(folder, combined.epoch);
   asOutput(file, () => mkdirSync(dirname(file), { recursive: true }));
   replaceFile(file, jsonText(combined));

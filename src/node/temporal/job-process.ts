@@ -34,11 +34,11 @@ const stopped = new Promise((resolve) => {
 
 // Results contain the bank's records, so other users must not be able to read them.
 process.umask(process.umask(0o027) | 0o027);
-const [config, epoch] = process.argv.slice(2);
+const [config, epoch, cut] = process.argv.slice(2);
 try {
   const bank = await RunningBank.start(
     { config: config!, logger },
-    { until: Number(epoch), awaitsAll: true },
+    { until: Number(epoch), cut: Number(cut), awaitsAll: true },
   );
   void stopped.then(() => bank.close({ force: true }));
   await bank.closed;

@@ -20,6 +20,11 @@ import type { concordatEpoch } from './workflows.js';
 export interface RunEpochOptions extends TemporalOptions {
   /** The epoch, counted from 0. All banks must give the same one. Earlier epochs that are not sealed run first. */
   readonly epoch: number;
+  /**
+   * The time as of which all partitions are read, in whole seconds. All banks must give the same one, also when they
+   * repeat the call. Exports must be complete by then, and stay unchanged until the epoch is sealed.
+   */
+  readonly cut: Date;
   /** The most partitions that run at once on all workers together, by default all. All banks should give the same. */
   readonly parallel?: number | undefined;
   /** The time after which a partition is given up, including all retries. The default is one hour. */
@@ -49,8 +54,9 @@ export interface PartitionedEpoch {
  * Runs one epoch of all partitions of a bank as a Temporal workflow, and waits for the seal over their seals. The
  * bank's workers ({@link runWorker}) do the work, and a quorum of banks must run the same epoch at the same time.
  *
- * The workflow goes on if the caller ends. A second call for the same epoch waits for the running workflow, or
- * else starts another, which keeps the partitions that are sealed.
+ * The workflow goes on if the caller ends. A second call for the same epoch and cut waits for the running workflow, or
+ * else starts another, which keeps the partitions that are sealed. If the exports have changed meanwhile, run the
+ * next epoch with a new cut instead.
  *
  * @throws {@link TemporalError}; `USAGE_INVALID`; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
  * @example
@@ -58,7 +64,7 @@ export interface PartitionedEpoch {
  * import { runEpoch } from 'concordat/temporal';
  *
  * try {
- *   const { root } = await runEpoch({ folder: 'north', epoch: 0 });
+ *   const { root } = await runEpoch({ folder: 'north', epoch: 0, cut: new Date('2026-03-31T18:00Z') });
  *   console.info(root);
  * } catch (error) {
  *   // `concordat node init` has not made that folder yet.
@@ -73,7 +79,9 @@ export async function runEpoch(options: RunEpochOptions): Promise<PartitionedEpo
   const { count } = bank;
   const { namespace = 'default', epoch, parallel = count } = options;
   const { timeoutMs = 3_600_000, heartbeatTimeoutMs = 20_000 } = options;
-  const request = { epoch, count, parallel, timeoutMs, heartbeatTimeoutMs };
+  const cut = options.cut instanceof Date ? options.cut.getTime() : Number.NaN;
+  if (cut % 1000 !== 0) usageError('cut must be a Date in whole seconds');
+  const request = { epoch, cut, count, parallel, timeoutMs, heartbeatTimeoutMs };
   for (const [name, value] of Object.entries(request)) {
     const min = name === 'epoch' ? 0 : 1;
     if (!Number.isSafeInteger(value) || value < min) usageError(`${name} must be a whole number from ${min}`);
@@ -87,7 +95,7 @@ export async function runEpoch(options: RunEpochOptions): Promise<PartitionedEpo
     const { workflow } = new Client({ connection, namespace });
     const { root, incomplete } = await workflow.execute<typeof concordatEpoch>('concordatEpoch', {
       taskQueue,
-      workflowId: `${taskQueue}-epoch-${epoch}`,
+      workflowId: `${taskQueue}-epoch-${epoch}-cut-${cut}`,
       workflowIdConflictPolicy: 'USE_EXISTING',
       args: [request],
     });

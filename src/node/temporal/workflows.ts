@@ -4,6 +4,7 @@
  */
 
 import {
+  ActivityCancellationType,
   ActivityFailure,
   ApplicationFailure,
   allHandlersFinished,
@@ -16,9 +17,14 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 
-/** The argument of {@link concordatEpoch}. */
-export interface EpochRequest {
+/** An epoch with its cut, in Unix milliseconds. Every attempt of every partition gets the same one. */
+export interface EpochCut {
   readonly epoch: number;
+  readonly cut: number;
+}
+
+/** The argument of {@link concordatEpoch}. */
+export interface EpochRequest extends EpochCut {
   readonly count: number;
   readonly parallel: number;
   readonly timeoutMs: number;
@@ -34,17 +40,19 @@ export interface CombinedSeal {
 /** The activities of a bank. Both can be repeated at any time. */
 export interface Activities {
   /** Runs a partition's node until it has the seal of an epoch. */
-  runPartition(partition: number, epoch: number): Promise<void>;
+  runPartition(partition: number, target: EpochCut): Promise<void>;
   /** Verifies the seals of all partitions, and writes the seal over them. */
-  combineSeals(epoch: number): Promise<CombinedSeal>;
+  combineSeals(target: EpochCut): Promise<CombinedSeal>;
 }
 
 /** Runs one epoch of all partitions at one bank, and makes the seal over their seals. */
 export async function concordatEpoch(request: EpochRequest): Promise<CombinedSeal> {
-  const { epoch, count, parallel, timeoutMs, heartbeatTimeoutMs } = request;
+  const { epoch, cut, count, parallel, timeoutMs, heartbeatTimeoutMs } = request;
   const { runPartition, combineSeals } = proxyActivities<Activities>({
     scheduleToCloseTimeout: timeoutMs,
     heartbeatTimeout: heartbeatTimeoutMs,
+    // Unless this is named, a cancelled workflow ends while its nodes still run and hold their locks.
+    cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     // Otherwise the worker that runs this workflow would take the partitions itself.
     allowEagerDispatch: false,
     // The other banks wait for this one only briefly, so the pauses between attempts stay short.
@@ -58,7 +66,7 @@ export async function concordatEpoch(request: EpochRequest): Promise<CombinedSea
     while (next < count) {
       const partition = next++;
       try {
-        await runPartition(partition, epoch);
+        await runPartition(partition, { epoch, cut });
       } catch (error) {
         if (isCancellation(error) || !(error instanceof ActivityFailure)) throw error;
         // The remaining partitions still run, because the other banks may need this one for their quorum.
@@ -66,9 +74,11 @@ export async function concordatEpoch(request: EpochRequest): Promise<CombinedSea
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(parallel, count) }, runInOrder));
+  // The first partition that is cancelled must not end the workflow before the others have closed.
+  const lanes = await Promise.allSettled(Array.from({ length: Math.min(parallel, count) }, runInOrder));
+  for (const lane of lanes) if (lane.status === 'rejected') throw lane.reason;
   if (failures.length > 0) throw ApplicationFailure.nonRetryable(failures.join('; '));
-  return combineSeals(epoch);
+  return combineSeals({ epoch, cut });
 }
 
 const rootCause = (error: Error): Error => (error.cause instanceof Error ? rootCause(error.cause) : error);

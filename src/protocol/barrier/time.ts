@@ -1,5 +1,7 @@
 /** Clocks, run numbers and schedules, as the start barrier uses them. All times are in milliseconds. */
 
+import { REQUEST_OFFSET_MS } from '../signing/run.js';
+
 /** A reading of a host's two clocks. */
 export interface Instant {
   /** The monotonic clock, which times all waits. */
@@ -27,18 +29,12 @@ export const retryTime = (start: number, end: number, minIntervalMs = 1000): num
 export const MAX_SKEW_MS = 3_600_000;
 
 const MINUTE_MS = 60_000;
-/** Scheduled times are whole seconds. This offset tells a requested run from a scheduled one. */
-const REQUEST_OFFSET_MS = 500;
 
 /**
  * Returns the run that a request names at this time. It is the same for a whole minute, so that requests at
  * several banks name the same run.
  */
 export const requestedRun = (wall: number): number => wall - (wall % MINUTE_MS) + REQUEST_OFFSET_MS;
-
-/** Returns the scheduled time of a run or of its retries (`run + 1` and so on), or 0 for a requested run. */
-export const scheduledTimeOf = (run: number): number =>
-  run % 1000 < REQUEST_OFFSET_MS ? run - (run % 1000) : 0;
 
 /**
  * Tracks which scheduled time is due, on a wall clock that may jump. Missed times collapse into the latest

@@ -9,6 +9,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import { allPartitions } from '../../data/schema/partition.js';
 import { type Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
+import { runOf, scheduledTimeOf } from '../signing/run.js';
 import type { Suite } from '../signing/suite.js';
 import { checkSeal } from './check-seal.js';
 import {
@@ -29,7 +30,9 @@ export type PartitionsError =
   /** The manifest at this index belongs to another partition, partitioning or consortium. */
   | { readonly code: 'PARTITION_FOREIGN'; readonly partition: number }
   /** This partition's seal is of another epoch than that of partition 0. */
-  | { readonly code: 'PARTITION_EPOCH'; readonly partition: number; readonly epoch: number };
+  | { readonly code: 'PARTITION_EPOCH'; readonly partition: number; readonly epoch: number }
+  /** This partition's seal has no cut, or another one than partition 0, so the table may never have existed. */
+  | { readonly code: 'PARTITION_CUT'; readonly partition: number; readonly cut: number | null };
 
 /**
  * A seal over seals as JSON. It has no signature of its own, so anybody can build it from the seals.
@@ -44,6 +47,8 @@ export interface PartitionsDocument {
   readonly version: 1;
   /** The epoch of every seal. */
   readonly epoch: number;
+  /** The time as of which the banks offered their records in every partition, in Unix milliseconds. */
+  readonly cut: number;
   /**
    * A hash (64 hexadecimal digits) of the manifest, epoch, value and result of every partition. It does not
    * cover the signers.
@@ -66,7 +71,7 @@ export interface PartitionsDocument {
  * @category Partitions
  * @experimental
  */
-export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'root' | 'totals'> {
+export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'cut' | 'root' | 'totals'> {
   /** True if the manifests are those of a dry run, which proves nothing to others. */
   readonly dryRun: boolean;
   /** The names of the banks whose data is in every partition. They may be fewer than a quorum. */
@@ -117,6 +122,7 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   return {
     dryRun: trusted.dryRun,
     epoch: first.epoch,
+    cut: commonCut(seals),
     root: toHex(hash('partitions', ...seals.flatMap(({ next }, i) => [ids[i]!, fromHex(next)]))),
     totals,
     inputs: first.inputs.filter((bank) => seals.every(({ inputs }) => inputs.includes(bank))),
@@ -124,23 +130,37 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   };
 }
 
+/** Returns the scheduled time that all seals share. A requested run has none, because banks read whenever it begins. */
+function commonCut(seals: readonly VerifiedSeal[]): number {
+  const cuts = seals.map((seal) => scheduledTimeOf(runOf(seal)) || null);
+  for (const [partition, cut] of cuts.entries()) {
+    const detail = { code: 'PARTITION_CUT', partition, cut } as const;
+    if (cut === null) refuse(detail, `partition ${partition} was sealed without a cut`);
+    if (cut !== cuts[0])
+      refuse(detail, `partition ${partition} has the cut ${cut}, partition 0 has ${cuts[0]}`);
+  }
+  return cuts[0]!;
+}
+
 /** Returns the members of a seal over seals other than `partitions`. */
 export const partitionsSummary = ({
   epoch,
+  cut,
   root,
   totals,
 }: VerifiedPartitions): Omit<PartitionsDocument, 'partitions'> => ({
   format: 'concordat-partitions',
   version: 1,
   epoch,
+  cut,
   root,
   totals,
 });
 
 /**
- * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch, so
+ * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch and cut, so
  * that every key is covered exactly once. It does not show that the same banks are inputs of all partitions,
- * or that a bank read all of them from one state of its dataset.
+ * or that a bank's exports at the cut came from one snapshot of its books.
  *
  * @param trusted the manifest of any one partition, from which the others are derived
  * @param document parsed JSON of any shape

@@ -68,7 +68,7 @@ export async function sealOverSeals(
 }
 
 /**
- * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch, so that each key is
+ * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and cut, so that each key is
  * covered exactly once. It does not show that the same banks are inputs of all partitions, or that a bank read them all from one
  * state of its dataset.
  *

@@ -19,6 +19,13 @@ export const runOf = ({ run = 0 }: InRun): number => run;
 /** Returns the member that puts an object into a run, for use with spread syntax. */
 export const inRun = (run: number): InRun => (run > 0 ? { run } : {});
 
+/** Scheduled times are whole seconds. This offset tells a requested run from a scheduled one. */
+export const REQUEST_OFFSET_MS = 500;
+
+/** Returns the scheduled time of a run or of its retries (`run + 1` and so on), or 0 for a requested run. */
+export const scheduledTimeOf = (run: number): number =>
+  run % 1000 < REQUEST_OFFSET_MS ? run - (run % 1000) : 0;
+
 /** Returns the trailing parts that bind a hash to a run. */
 export const runParts = (run: number): Uint8Array[] => (run > 0 ? [uint64(run)] : []);
 

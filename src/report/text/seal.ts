@@ -36,6 +36,7 @@ export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, p
     ['Profile', manifest.profile],
     ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
     ['Epoch', grouped(whole.epoch)],
+    ['Cut', runInWords(whole.cut)],
     ['Root', whole.root],
     ['Keys', keysInWords(whole)],
     ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],

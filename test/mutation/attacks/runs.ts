@@ -3,13 +3,16 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
-import type { Dataset } from '../../../src/data/records/dataset.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { partition } from '../../../src/index.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import { commitmentsDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { checkPartitionSeals } from '../../../src/protocol/seal/partitions.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { signDraft } from '../../protocol/fixtures/drafting.js';
@@ -155,7 +158,28 @@ export async function runAttacks(): Promise<Attacks> {
     return sampleDataset({ ...Object.fromEntries(shifted), [BALANCE]: run }, 200);
   };
 
+  const partitions = await Promise.all(
+    partition(manifest.schema, 2, ['100']).map((schema) => consortium(1, 0, { schema })),
+  );
+  /** Seals each of two partitions in its run, and returns the code with which the verifier refuses them. */
+  const refusalOfRuns = (...runs: number[]) => {
+    const parts = partitions.map((part, index) => {
+      const net = new RunNet(part, {}, () => Dataset.fromRecords(part.manifest.schema, []));
+      const { seal } = net.move(runs[index]!, [0]).run(LONG).output(0, 'sealed')[0]!;
+      return { manifest: manifestDocument(part.manifest), seal: sealDocument(part.manifest, seal) };
+    });
+    return refusalOf(() => checkPartitionSeals(partitions[0]!.manifest, parts, suite))?.code;
+  };
+
   return {
+    'partitions of two cuts are combined': () => [
+      ...violation(refusalOfRuns(60_000, 61_000) !== 'PARTITION_CUT', 'integrity: a mixture verifies'),
+      ...violation(refusalOfRuns(60_000, 60_001) !== undefined, 'termination: a retry is refused'),
+    ],
+
+    'partitions that were requested in one minute are combined': () =>
+      violation(refusalOfRuns(60_500, 60_500) !== 'PARTITION_CUT', 'integrity: a mixture verifies'),
+
     'two banks wait in an old run until the others return'() {
       const net = new RunNet(fixture).move(1, [leader, first]).run(LONG);
       return net.move(2).expectSeal(2);

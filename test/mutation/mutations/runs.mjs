@@ -286,4 +286,22 @@ export const runs = [
     attack: 'a leader that is proven faulty asks for an inclusion',
     alarm: /^confidentiality:/,
   },
+  {
+    name: 'partitions-of-two-cuts',
+    fault: 'combines the seals of partitions of different cuts',
+    guarantee: 'integrity: the combined table never existed',
+    edits: [{ file: 'protocol/seal/partitions.ts', find: 'if (cut !== cuts[0])', replace: 'if (false)' }],
+    campaign: 'runs',
+    attack: 'partitions of two cuts',
+    alarm: /^integrity: a mixture/,
+  },
+  {
+    name: 'partitions-without-cut',
+    fault: 'combines the seals of partitions that name no cut',
+    guarantee: 'integrity: the combined table never existed',
+    edits: [{ file: 'protocol/seal/partitions.ts', find: 'if (cut === null)', replace: 'if (false)' }],
+    campaign: 'runs',
+    attack: 'partitions that were requested',
+    alarm: /^integrity: a mixture/,
+  },
 ];

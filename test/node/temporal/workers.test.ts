@@ -1,4 +1,4 @@
-// Four banks run eight partitions on a real Temporal server. TEMPORAL_BIN names its command, `temporal`.
+// Four banks run two partitions on a real Temporal server. TEMPORAL_BIN names its command, `temporal`.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync } from 'node:fs';
@@ -19,14 +19,15 @@ import { reservePort } from '../../ports.js';
 
 const { TEMPORAL_BIN } = process.env;
 const BANKS = ['north', 'south', 'east', 'west'];
+const PARTITIONS = 2;
 const TIMEOUT_MS = 600_000;
 const run = promisify(execFile);
 const until = <T>(find: () => T) => vi.waitUntil(find, { timeout: TIMEOUT_MS, interval: 20 });
 
-/** Returns the first of eight consecutive reserved ports. */
+/** Returns the first of the consecutive reserved ports of a bank's partitions. */
 async function reserveRange(): Promise<number> {
   let first = await reservePort();
-  for (let last = first; last < first + 7; ) {
+  for (let last = first; last < first + PARTITIONS - 1; ) {
     const port = await reservePort();
     if (port !== last + 1) first = port;
     last = port;
@@ -34,15 +35,19 @@ async function reserveRange(): Promise<number> {
   return first;
 }
 
-/** Returns 800 payments. Every twentieth amount is multiplied by `factor`. */
+/** Returns 200 payments. Every twentieth amount is multiplied by `factor`. */
 const payments = (factor: number): string =>
-  `id,amount\n${Array.from({ length: 800 }, (_, id) => `${id},${(id + 1) * (id % 20 ? 1 : factor)}.00\n`).join('')}`;
+  `id,amount\n${Array.from({ length: 200 }, (_, id) => `${id},${(id + 1) * (id % 20 ? 1 : factor)}.00\n`).join('')}`;
+
+/** Returns a cut that follows all exports written so far. */
+const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
 
 describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }, () => {
   let folder: Folder;
   let address: string;
   const lines: LogFields[] = [];
   const processes: ChildProcess[] = [];
+  const northWorkers: ChildProcess[] = [];
   const workers: Promise<void>[] = [];
   const stop = new AbortController();
 
@@ -85,6 +90,11 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     workers.push(runWorker({ folder: folder.at(bank), address, logger, signal: stop.signal }));
   }
 
+  function endWorkflow(how: 'cancel' | 'terminate', bank: string, epoch: number, cut: Date) {
+    const id = `${taskQueueOf(readPartitionedBank(folder.at(bank)))}-epoch-${epoch}-cut-${cut.getTime()}`;
+    return run(TEMPORAL_BIN!, ['workflow', how, '--address', address, '--workflow-id', id]);
+  }
+
   const logged = (msg: string, fields: LogFields = {}): LogFields[] =>
     lines.filter((line) => Object.entries({ msg, ...fields }).every(([name, value]) => line[name] === value));
 
@@ -105,14 +115,14 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     }
     folder.write('schema.json', textOf('examples/partitions/schema.json'));
     const terms = JSON.parse(textOf('examples/partitions/consortium.json'));
-    folder.write('consortium.json', { ...terms, banks, delta: 1500 });
+    folder.write('consortium.json', { ...terms, banks, partitions: ['100'], delta: 1500 });
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(
       BANKS.map((bank) => concurrently(folder.path, ...init, '--bank', bank, '--data', `${bank}.csv`)),
     );
     cpSync(folder.at('north'), folder.at('copy'), { recursive: true });
-    for (let partition = 0; partition < 8; partition++)
+    for (let partition = 0; partition < PARTITIONS; partition++)
       chmodSync(folder.at(`copy/partitions/${partition}/state`), 0o700);
     await vi.waitFor(() => run(TEMPORAL_BIN!, ['workflow', 'count', '--address', address]), {
       timeout: TIMEOUT_MS,
@@ -127,17 +137,27 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     folder.remove();
   }, TIMEOUT_MS);
 
-  it('eight partitions on two workers a bank give one verified seal, although a worker hangs and is killed', async () => {
-    const northWorkers = [startWorkerCommand('north'), startWorkerCommand('north')];
+  it('partitions on two workers a bank give one verified seal, although a worker hangs and is killed', async () => {
+    northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
     for (const bank of ['south', 'south', 'east', 'east']) startWorker(bank);
     await until(() => logged('worker started').length === 6);
-    const example = start(process.execPath, join(ROOT, 'examples/partitions/bank.mjs'), 'west', '0', address);
+    const cut = newCut();
+    const example = start(
+      process.execPath,
+      join(ROOT, 'examples/partitions/bank.mjs'),
+      'west',
+      '0',
+      cut.toJSON(),
+      address,
+    );
     const epochs = Promise.all([
-      runEpoch({ folder: folder.at('north'), address, epoch: 0, parallel: 4, heartbeatTimeoutMs: 5000 }),
-      runEpoch({ folder: folder.at('south'), address, epoch: 0, parallel: 4 }),
+      runEpoch({ folder: folder.at('north'), address, epoch: 0, cut, heartbeatTimeoutMs: 5000 }),
+      runEpoch({ folder: folder.at('south'), address, epoch: 0, cut }),
       concurrently(
         folder.path,
-        ...`partitions run --folder east --epoch 0 --parallel 4 --json --address ${address}`.split(' '),
+        ...`partitions run --folder east --epoch 0 --cut ${cut.toJSON()} --json --address ${address}`.split(
+          ' ',
+        ),
       ),
       example.stdout!.toArray(),
     ]);
@@ -153,9 +173,9 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     const { root } = north;
     expect([south.root, JSON.parse(east.stdout).root]).toEqual([root, root]);
     expect(west.join('')).toContain(`has the root ${root}`);
-    const manifest = folder.json('south/partitions/3/manifest.json');
+    const manifest = folder.json('south/partitions/1/manifest.json');
     const verified = await verifyPartitions(manifest, folder.json('north/seals/000000.json'));
-    expect(verified).toMatchObject({ root, dryRun: false });
+    expect(verified).toMatchObject({ root, cut: cut.getTime(), dryRun: false });
     // A partition may be sealed without a slow bank. Only with west among its inputs do five of its keys differ.
     expect(verified.seals.map(({ totals }) => totals.unanimous)).toEqual(
       verified.seals.map(({ inputs }) => (inputs.includes('west') ? 95 : 100)),
@@ -168,15 +188,60 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     const resumed = logged('in service', { bank: 'north', partition });
     expect([resumed[0]!.pid === pid, resumed.at(-1)!.pid === pid]).toEqual([true, false]);
     for (const alarm of ['evidence', 'second copy', 'amnesia']) expect(logged(alarm)).toEqual([]);
-    await Promise.all(northWorkers.map(kill));
+  });
+
+  it('a cancelled epoch waits for its node, a mixture is refused, and the next epoch has one cut again', async () => {
+    // West stays away from now on, so the others must not wait for it.
+    const live = BANKS.slice(0, 3);
+    const fileOf = (bank: string, index: number) => `${bank}/partitions/${index}/node.json`;
+    const configure = (index: number, source: (bank: string) => string): void => {
+      for (const bank of live)
+        folder.write(fileOf(bank, index), {
+          ...folder.json(fileOf(bank, index)),
+          data: { source: folder.at(source(bank)) },
+          epochs: { gatherMs: 0 },
+          stopMs: 5000,
+        });
+    };
+    const request = (bank: string, epoch: number, cut: Date) =>
+      runEpoch({ folder: folder.at(bank), address, epoch, cut, heartbeatTimeoutMs: 10_000 });
+
+    // The export of partition 1 is written after the cut, so only partition 0 seals epoch 1.
+    const first = newCut();
+    await until(() => Date.now() > first.getTime() + 100);
+    folder.write('late.csv', payments(2));
+    configure(0, (bank) => `${bank}.csv`);
+    configure(1, () => 'late.csv');
+    lines.length = 0;
+    const cancelled = live.map((bank) => request(bank, 1, first).catch((error) => error));
+    for (const bank of live) {
+      await until(() => logged('results written', { bank, partition: 0, epoch: 1 })[0]);
+      await until(() => logged('records unreadable', { bank, partition: 1, code: 'EXPORT_NOT_AT_CUT' })[0]);
+    }
+    await Promise.all(live.map((bank) => endWorkflow('cancel', bank, 1, first)));
+    expect(await cancelled[1]).toMatchObject({ code: 'TEMPORAL_EPOCH_FAILED' });
+    expect(logged('partition closed', { bank: 'south', partition: 1 })).not.toEqual([]);
+    await Promise.all(cancelled);
+
+    const second = newCut();
+    const epochs = await Promise.all(live.map((bank) => request(bank, 2, second)));
+    const manifest = folder.json('south/partitions/0/manifest.json');
+    const verified = await verifyPartitions(manifest, folder.json('north/seals/000002.json'));
+    expect(verified).toMatchObject({ epoch: 2, cut: second.getTime() });
+    expect(epochs.map(({ root }) => root)).toEqual(live.map(() => verified.root));
+    await expect(request('south', 1, second)).rejects.toThrow(/PARTITION_CUT.*partition 1 has the cut/);
+    expect(existsSync(folder.at('south/seals/000001.json'))).toBe(false);
   });
 
   it('a worker with an old copy of the folder starts no node', async () => {
+    await Promise.all(northWorkers.map(kill));
     startWorker('copy');
-    const failure = runEpoch({ folder: folder.at('copy'), address, epoch: 0 }).catch((error) => error);
-    await until(() => new Set(logged('folder is a copy').map(({ partition }) => partition)).size === 8);
-    const id = `${taskQueueOf(readPartitionedBank(folder.at('copy')))}-epoch-0`;
-    await run(TEMPORAL_BIN!, ['workflow', 'terminate', '--address', address, '--workflow-id', id]);
+    const cut = newCut();
+    const failure = runEpoch({ folder: folder.at('copy'), address, epoch: 0, cut }).catch((error) => error);
+    await until(
+      () => new Set(logged('folder is a copy').map(({ partition }) => partition)).size === PARTITIONS,
+    );
+    await endWorkflow('terminate', 'copy', 0, cut);
     expect(await failure).toMatchObject({ code: 'TEMPORAL_EPOCH_FAILED' });
     expect(logged('partition started', { bank: 'copy' })).toEqual([]);
     expect(existsSync(folder.at('copy/seals'))).toBe(false);

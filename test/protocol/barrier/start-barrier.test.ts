@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { requestedRun, scheduledTimeOf } from '../../../src/protocol/barrier/time.js';
+import { requestedRun } from '../../../src/protocol/barrier/time.js';
+import { scheduledTimeOf } from '../../../src/protocol/signing/run.js';
 import { runBarrier } from '../../campaign/barrier/run.js';
 import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';

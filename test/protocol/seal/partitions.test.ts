@@ -6,14 +6,13 @@ import { encodeRecord } from '../../../src/data/records/record.js';
 import { partitionOf } from '../../../src/data/schema/partition.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
 import { Dataset, parseSchema, partition } from '../../../src/index.js';
-import { resultRulesOf } from '../../../src/protocol/local/result-rules.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { PartitionsDocument } from '../../../src/protocol/seal/partitions.js';
 import { sealOverSeals, verifyPartitions } from '../../../src/protocol/seal/verify-documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { runConsortium } from '../../../src/sim/run/run.js';
 import { readCsv } from '../../../src/sources/index.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
@@ -76,24 +75,24 @@ describe('partitions of a schema', () => {
   );
 });
 
-function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1 } = {}) {
+const CUT = Date.parse('2026-03-31T18:00Z');
+
+function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1, run = CUT } = {}) {
   const banks = [...'abcd'].map((bank) => ({ id: bank, dataset: Dataset.fromRecords(schema, [[id]]) }));
-  const { simulation, last } = runConsortium({
+  const simulation = new SimulatedConsortium({
     schema,
     suite,
     seed,
+    banks,
     faults: 1,
-    epochs: Array(epochs).fill(banks),
-    truths: Array(epochs).fill(null),
     adversaries: new Map(),
     network: networkPreset('synchronous', { banks: 4 }),
-    manifestParameters: { statistics: 'none' },
-    rules: resultRulesOf({}),
-    honestKnown: false,
-    parameters: {},
-    compress: false,
+    parameters: { statistics: 'none' },
+    runs: () => [{ run, startsMs: [0, 0, 0, 0] }],
   });
-  const [{ manifest }, { seal }] = [simulation.consortium, last.sealed[0]!];
+  const records = Array.from({ length: epochs }, () => simulation.runEpoch());
+  const { manifest } = simulation.consortium;
+  const { seal } = records.at(-1)!.sealed[0]!;
   return {
     manifest,
     seal,
@@ -122,6 +121,7 @@ describe('the seal over seals', () => {
     expect(JSON.parse((await verify('--partitions', '--json', 'document')).stdout)).toMatchObject({
       valid: true,
       dryRun: true,
+      cut: CUT,
       root: document.root,
       totals: { unanimous: 2 },
       partitions: [a, b].map(({ part }) => ({ consortiumId: part.manifest.consortiumId })),
@@ -150,6 +150,8 @@ describe('the seal over seals', () => {
     ],
     ['other banks', 'PARTITION_FOREIGN', () => second(sealed(high, 11n, { seed: 2 }).part)],
     ['another epoch', 'PARTITION_EPOCH', () => second(sealed(high, 11n, { epochs: 2 }).part)],
+    ['another cut', 'PARTITION_CUT', () => second(sealed(high, 11n, { run: 60_000 }).part)],
+    ['a false cut', 'PARTITIONS_MALFORMED', () => ({ cut: 60_000 })],
     ['the seal of another', 'SEAL_WRONG_CONSORTIUM', () => second({ ...b.part, seal: a.part.seal })],
     [
       'a forged result',

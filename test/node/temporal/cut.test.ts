@@ -1,0 +1,31 @@
+import { statSync, utimesSync } from 'node:fs';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { parseSchema, partition } from '../../../src/index.js';
+import { locateExport } from '../../../src/node/service/data-source.js';
+import { Folder } from '../../cli/folder.js';
+
+const fields = { id: { type: 'integer' } };
+const whole = parseSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
+
+it('a partition reads its export only as it was at the cut, also on a retry', () => {
+  const folder = new Folder();
+  const now = vi.spyOn(Date, 'now');
+  onTestFinished(() => {
+    now.mockRestore();
+    folder.remove();
+  });
+  const source = folder.write('a.csv', 'id\n1\n');
+  // A copy that keeps the time of its original must not pass for an old file.
+  utimesSync(source, 1, 1);
+  const later = 1000 * Math.ceil(statSync(source).ctimeMs / 1000);
+  const earlier = later - 1000;
+  const read = (due: number, schema = partition(whole, 2, ['10'])[0]!) =>
+    locateExport({ bank: 'a', data: { source, skipBadRows: false }, due }, schema, 0);
+
+  now.mockReturnValue(later - 1);
+  expect(() => read(later)).toThrow('has not passed yet');
+  now.mockReturnValue(later + 1);
+  expect(() => read(later).expectUnchanged()).not.toThrow();
+  for (const run of [earlier, earlier + 1]) expect(() => read(run)).toThrow('has changed since the cut');
+  expect(() => read(earlier, whole)).not.toThrow();
+});
