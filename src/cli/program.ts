@@ -62,7 +62,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/receipt.js'),
   },
   export: {
-    summary: 'Write the whole table of an epoch from a node’s store.',
+    summary: 'Write an epoch’s table and reports from a node’s store.',
     load: () => import('./commands/export.js'),
   },
   keygen: {

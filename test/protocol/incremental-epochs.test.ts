@@ -222,7 +222,9 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     )[0]!;
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    const epochs = new Map([[1, { folder, manifest, seal: sealed.seal, disclosurePenalties: [0, 0, 0, 0] }]]);
+    const epochs = new Map([
+      [1, { findFolder: () => folder, manifest, seal: sealed.seal, disclosurePenalties: [0, 0, 0, 0] }],
+    ]);
     const keyOf = (key: bigint) =>
       toHex(datasetWith().entries.find(({ values }) => values[0] === key)!.keyDigest);
     const verdict = (draft: string, key: bigint) => {

@@ -146,6 +146,8 @@ async function sealEpoch(folder, step) {
     return step(`node of ${id}`, 'node', 'run', '--config', `${id}.node.json`, '--once', ...log);
   });
   await Promise.all(runs);
+  for (const id of BANKS)
+    await step(`export of ${id}`, 'export', '--config', `${id}.node.json`, '--out', `${id}/out`);
   await step('verify the seal', 'verify', '--manifest', 'manifest.json', 'bank-a/results/000000/seal.json');
 }
 
@@ -160,7 +162,7 @@ function checkResult(folder) {
   const balances = BANKS.flatMap((_, bank) => balancesOf(bank));
   const expected = [balances.length, balances.reduce((sum, balance) => sum + balance)];
   for (const id of BANKS) {
-    const report = readFileSync(join(folder, id, 'results', '000000', 'report.html'), 'utf8');
+    const report = readFileSync(join(folder, id, 'out', 'report.html'), 'utf8');
     const totals = /<td>balance<\/td><td[^>]* data-value="(\d+)">[^<]*<\/td><td[^>]* data-value="(\d+)"/.exec(
       report,
     );

@@ -18,6 +18,7 @@ import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/files/formats.js';
+import { outcomeFiles } from '../../report/files/outcome-files.js';
 import { SIGNERS_FILE, signersPathOf, wholeTableFiles } from '../../report/files/tree-file.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { counted } from '../../report/text/numbers.js';
@@ -34,12 +35,12 @@ interface ExportFlags {
   readonly json?: boolean;
 }
 
-/** `concordat export`: writes the whole table of an epoch from a node's store, while the node may run. */
+/** `concordat export`: writes the whole table and the reports of an epoch from a node's store, while the node may run. */
 export function define(command: Command): void {
   command
     .option('--config <file>', 'the node’s configuration', 'node.json')
     .option('--epoch <number>', 'the epoch (default: the latest whose rows the node has)', wholeNumber(0))
-    .option('--out <folder>', 'where to write the table, with what verify and receipt need', 'out')
+    .option('--out <folder>', 'where to write the table, reports, and what verify and receipt need', 'out')
     .option('--json', 'print the epoch and the number of rows as JSON')
     .action(exportTable);
 }
@@ -67,9 +68,13 @@ async function exportTable(flags: ExportFlags): Promise<void> {
   asVerification(sealFile, () => checkSeal(manifest, seal, suite));
   const { file, results } = openResultFolder(folder, manifest, config.directory);
   try {
-    const result = results.get(file.result);
+    const result = results.outcome(file.result);
     if (!equalBytes(resultRoot(result), seal.root)) inputError(folder, 'its rows are not the sealed ones');
-    const files = new Map(wholeTableFiles(result));
+    const reports = outcomeFiles(
+      { manifest, bank: config.bank, seal, outcome: result },
+      config.unmaskedBreaks,
+    );
+    const files = new Map([...wholeTableFiles(result), ...reports]);
     files.set('seal.json', jsonText(sealDocument(manifest, seal)));
     files.set('manifest.json', jsonText(manifestDocument(manifest)));
     if (existsSync(signersPathOf(folder))) files.set(SIGNERS_FILE, jsonText(readJson(signersPathOf(folder))));

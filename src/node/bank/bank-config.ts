@@ -32,12 +32,12 @@ export interface BankConfig {
    * `seal.json` and `epoch.json`.
    */
   results?: string;
-  /** The number of newest result folders to keep. By default all are kept. */
+  /** The number of newest results to keep, by default 1000 epochs or all periods. Older seals move to `results/seals`. */
   keepResults?: number;
   /** The folder of the break ledger, by default `ledger`. It must be backed up. */
   ledger?: string;
   /**
-   * Whether to also keep the values of sensitive fields in breaks: in `breaks-unmasked.csv`, and in what
+   * Whether to also show the values of sensitive fields in breaks: in `breaks-unmasked.csv`, and in what
    * {@link BankHandle.results} yields. They are never served over HTTP. The default is false.
    */
   unmaskedBreaks?: boolean;

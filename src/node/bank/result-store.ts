@@ -14,12 +14,13 @@ import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/do
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import { reconciledCsv } from '../../report/files/table-csv.js';
+import { outcomeFiles } from '../../report/files/outcome-files.js';
+import { reconciledCsv, TABLE_FILE } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
-import { DIFFERENCES_FILE, readDifferences } from '../reconciliation/differences-file.js';
+import { typedDifferences } from '../reconciliation/differences.js';
 import {
   type ListFile,
   openResultFolder,
@@ -92,7 +93,7 @@ export class ResultStore {
           schema,
           listed.filter((values) => values.includes(undefined)),
         ),
-        ...readDifferences(schema, join(folder, DIFFERENCES_FILE)),
+        ...typedDifferences(schema, results.outcome(file.result), this.setup.config.unmaskedBreaks),
       };
     } finally {
       results.close();
@@ -100,14 +101,17 @@ export class ResultStore {
   }
 
   /**
-   * Returns the text of an epoch's `reconciled.csv`, in pieces.
+   * Renders an epoch's `reconciled.csv` or one of its reports, in pieces.
    * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `INPUT_UNREADABLE`
    */
-  table(epoch: number): AsyncIterable<string> {
-    const { manifest } = this.#readComplete(epoch);
+  render(epoch: number, name: string): AsyncIterable<string> {
+    const { bank } = this.setup.config;
+    const { manifest, seal } = this.#readComplete(epoch);
     this.#withResult(epoch, manifest, () => {});
     return this.#stream(epoch, manifest, (stored, { result }) =>
-      reconciledCsv(manifest.schema, storedRows(stored.get(result))),
+      name === TABLE_FILE
+        ? reconciledCsv(manifest.schema, storedRows(stored.get(result)))
+        : outcomeFiles({ manifest, bank, seal, outcome: stored.outcome(result) }).get(name)!,
     );
   }
 

@@ -277,7 +277,7 @@ export class RunningBank implements BankHandle {
       monitor: service.monitor,
       results,
       ledger: ledgerOf(config, consortium, suite),
-      table: (epoch) => this.#results.table(epoch),
+      render: (epoch, name) => this.#results.render(epoch, name),
       panels: service.panels,
       requestEpoch: () => service.request(),
     });

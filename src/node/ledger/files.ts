@@ -21,6 +21,15 @@ export function pathsIn(folder: string, pattern: RegExp): string[] {
 export const epochFolder = (results: string, epoch: number): string =>
   join(results, String(epoch).padStart(6, '0'));
 
+/** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
+export const sealsFolder = (results: string): string => join(results, 'seals');
+
+/** Returns the folder that has an epoch's seal now, whether or not the epoch is pruned. */
+export function folderWithSeal(results: string, epoch: number): string {
+  const folder = epochFolder(results, epoch);
+  return existsSync(folder) ? folder : epochFolder(sealsFolder(results), epoch);
+}
+
 /** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 

@@ -7,7 +7,7 @@
 
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import * as v from 'valibot';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
@@ -27,15 +27,24 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { readInput, readJson } from '../../system/input.js';
 import { createFiles } from '../../system/output.js';
 import type { BreakLedger, LedgerAudit, LedgerOptions, SignFunction } from './contract.js';
-import { epochFolders, parseJsonAs, pathsIn, readJsonAs } from './files.js';
+import {
+  epochFolder,
+  epochFolders,
+  folderWithSeal,
+  parseJsonAs,
+  pathsIn,
+  readJsonAs,
+  sealsFolder,
+} from './files.js';
 import { type BreakWork, LedgerJournal } from './journal.js';
+import { LineHistory } from './line-history.js';
 import {
   BREAK_CLASSES,
   type BreakObservation,
   hex32,
   ledgerFiles,
-  OBSERVATIONS_FILE,
-  observationsShape,
+  observationsFolder,
+  readObservations,
   sha256Hex,
   type TrackedBreak,
   trackBreaks,
@@ -114,11 +123,13 @@ export class Ledger {
   /** The digests of the proposals that have taken effect. */
   #done: ReadonlySet<string> = new Set();
   #effects: { readonly stamp: string; readonly byBreak: ReadonlyMap<string, Proposal> } | undefined;
+  readonly #observations: LineHistory;
   #chain: ChainState | undefined;
   #secret: string | undefined;
 
   constructor(readonly options: LedgerOptions) {
     this.journal = new LedgerJournal(options.bank, options.suite);
+    this.#observations = new LineHistory(observationsFolder(options.results));
   }
 
   /** The manifest of the next epoch. */
@@ -148,9 +159,8 @@ export class Ledger {
     const entries = pathsIn(join(ledger, 'journal'), /\.json$/);
     const promises = pathsIn(join(ledger, 'promises'), /\.json$/);
     const before = this.epoch;
-    await this.#readNew(epochFolders(results), (folder) =>
-      this.rules ? this.#addPeriod(folder) : this.#addEpoch(folder),
-    );
+    if (this.rules) await this.#readNew(epochFolders(results), (folder) => this.#addPeriod(folder));
+    else await this.#readNew(this.#epochFolders(), (folder) => this.#addEpoch(Number(basename(folder))));
     await this.#readNew(entries, (file) => {
       const signed = readJsonAs(signedShape, file);
       const action = parseJsonAs(actionShape, signed.text, file);
@@ -178,23 +188,35 @@ export class Ledger {
     }
   }
 
-  #addEpoch(folder: string): void {
+  /** Lists the folders of all epochs, including those that were pruned before this ledger read them. */
+  #epochFolders(): string[] {
+    const { results } = this.options;
+    const epochsIn = (folder: string) => epochFolders(folder).map((each) => Number(basename(each)));
+    const kept = epochsIn(results);
+    const [oldest = Number.POSITIVE_INFINITY] = kept;
+    const pruned = oldest > this.epoch + 1 ? epochsIn(sealsFolder(results)) : [];
+    return [...pruned.filter((epoch) => epoch < oldest), ...kept].map((epoch) => epochFolder(results, epoch));
+  }
+
+  #addEpoch(number: number): void {
+    const findFolder = () => folderWithSeal(this.options.results, number);
+    const folder = findFolder();
     const json = readJsonAs(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
     const { epoch } = json;
     const manifest = this.options.manifestAt(epoch);
     const seal = readSeal(json, manifest);
     if (epoch <= this.epoch) ledgerError('its seal is out of order');
     this.#ownSecret();
-    const file = join(folder, OBSERVATIONS_FILE);
-    if (existsSync(file)) {
-      const { breaks, unnamed } = readJsonAs(observationsShape, file);
+    const observations = readObservations(folder, this.#observations);
+    if (observations) {
+      const { breaks, unnamed } = observations;
       this.#track(manifest, seal.header, breaks);
       this.unnamed = unnamed;
     }
     const earlier = this.epochs.get(this.epoch)?.seal;
     const chain =
       earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
-    this.epochs.set(epoch, { folder, manifest, seal, disclosurePenalties: chain.disclosurePenalties });
+    this.epochs.set(epoch, { findFolder, manifest, seal, disclosurePenalties: chain.disclosurePenalties });
     this.#chain = chainAfter(
       { manifest, chain: { ...chain, epoch } },
       { seal },

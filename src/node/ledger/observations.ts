@@ -1,10 +1,13 @@
 /** Extracts the breaks of a sealed epoch for the ledger, and tracks them from one epoch to the next. */
 
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { rowDigests } from '../../data/base/numbered-claims.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
 import { BREAK_KINDS } from '../../matching/open-items.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { DraftHeader } from '../../protocol/proposal/draft.js';
@@ -14,9 +17,17 @@ import { URGENCY } from '../../report/files/breaks-csv.js';
 import { jsonText } from '../../report/files/formats.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
+import { parseJsonAs, readJsonAs } from './files.js';
+import type { LineHistory } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'sightings.json';
+
+/** The file with an epoch's agreed draft, by which promises are judged. */
+export const DRAFT_FILE = 'draft.json';
+
+/** Returns the folder of the `LineHistory` in which a node keeps its observations. */
+export const observationsFolder = (results: string): string => join(results, 'sightings');
 
 /** Returns the SHA-256 digest of a text, in hexadecimal. */
 export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -51,14 +62,51 @@ export const observationShape = v.object({
 });
 
 /**
- * The shape of {@link OBSERVATIONS_FILE}. `unnamed` counts the breaks that are not listed: their keys are
+ * The observations of an epoch. `unnamed` counts the breaks that are not listed: their keys are
  * hidden from this bank, and their ids change with each epoch.
  */
-export const observationsShape = v.object({
+const observationsShape = v.object({
   version: v.literal(1),
   unnamed: naturalNumber,
   breaks: v.array(observationShape),
 });
+
+type Observations = v.InferOutput<typeof observationsShape>;
+
+/** The shape of {@link OBSERVATIONS_FILE}: the observations, or the version of the history that has them. */
+const fileShape = v.union([observationsShape, v.object({ version: v.literal(1), changedIn: naturalNumber })]);
+const lineShape = v.union([naturalNumber, observationShape]);
+
+function readObservationsFile(folder: string): v.InferOutput<typeof fileShape> | null {
+  const file = join(folder, OBSERVATIONS_FILE);
+  return existsSync(file) ? readJsonAs(fileShape, file) : null;
+}
+
+/**
+ * Returns the epoch in which the observations of an epoch's folder last changed, or null if it does not say.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function lastChangeOf(folder: string): number | null {
+  const stored = readObservationsFile(folder);
+  return stored && 'changedIn' in stored ? stored.changedIn : null;
+}
+
+/** Returns the lines of the history: the number of unnamed breaks, and one line for each other break. */
+export const observationLines = ({ unnamed, breaks }: Observations): string[] =>
+  [unnamed, ...breaks].map((each) => JSON.stringify(each));
+
+/**
+ * Reads the observations of an epoch's folder, or returns null if the bank has none.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readObservations(folder: string, history: LineHistory): Observations | null {
+  const stored = readObservationsFile(folder);
+  if (!stored || 'breaks' in stored) return stored;
+  const items = history.read(stored.changedIn)?.lines.map((line) => parseJsonAs(lineShape, line, folder));
+  if (!items) return null;
+  const unnamed = items.find((item) => typeof item === 'number') ?? 0;
+  return { version: 1, unnamed, breaks: items.filter((item) => typeof item !== 'number') };
+}
 
 /** A break as observed in one epoch. */
 export type BreakObservation = v.InferOutput<typeof observationShape>;
@@ -81,7 +129,7 @@ export function ledgerFiles(
     // This digest is unsalted, and only a base with rows blinds it.
     const proof = rows.length > 0 && commonClaimsRoot && { commonClaimsRoot: toHex(commonClaimsRoot) };
     files.set(
-      'draft.json',
+      DRAFT_FILE,
       jsonText({
         version: 1,
         canonical: toHex(encode(draftCodec(manifest.size), draft)),
@@ -91,7 +139,11 @@ export function ledgerFiles(
     );
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
-  const { schema } = manifest;
+  return files.set(OBSERVATIONS_FILE, `${JSON.stringify(observe(manifest, bank, outcome))}\n`);
+}
+
+/** Returns a bank's observations of the breaks of an epoch. */
+export function observe({ schema }: Manifest, bank: string, outcome: Pick<Outcome, 'breaks'>): Observations {
   const redactor = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
@@ -126,10 +178,7 @@ export function ledgerFiles(
       },
     ];
   });
-  return files.set(
-    OBSERVATIONS_FILE,
-    `${JSON.stringify({ version: 1, unnamed: outcome.breaks.length - breaks.length, breaks })}\n`,
-  );
+  return { version: 1, unnamed: outcome.breaks.length - breaks.length, breaks };
 }
 
 /** A break, tracked across epochs. */

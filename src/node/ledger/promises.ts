@@ -23,13 +23,14 @@ import {
 import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { readJsonAs } from './files.js';
-import { hex32, naturalNumber } from './observations.js';
-import { ledgerError, type PromiseStatement } from './statements.js';
+import { folderWithSeal, parseJsonAs, pathsIn, readJsonAs } from './files.js';
+import { DRAFT_FILE, hex32, lastChangeOf, naturalNumber } from './observations.js';
+import { ledgerError, type PromiseStatement, promiseShape, signedShape } from './statements.js';
 
 /** An epoch in a bank's results. */
 export interface StoredEpoch {
-  readonly folder: string;
+  /** Returns the epoch's folder, which moves when the epoch is pruned. */
+  readonly findFolder: () => string;
   readonly manifest: Manifest;
   readonly seal: Seal;
   /**
@@ -71,7 +72,7 @@ export function judgePromise(
     const position = stored.seal.header.inputs.indexOf(stored.manifest.indexOf(statement.bank));
     if (position < 0) continue;
     const [verdict, why] = verdictByTable(statement, stored, position, suite);
-    if (verdict === 'kept' && isVacuous(statement, epochs.get(statement.epoch), suite))
+    if (verdict === 'kept' && isVacuous(statement, epochs, suite))
       return { verdict: 'unproven', why: `epoch ${statement.epoch} shows nothing that it had to fix` };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
@@ -91,11 +92,38 @@ const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
  * Returns whether a promise was already fulfilled when it was made. A promise about an invented digest, which
  * belongs to no key, always is.
  */
-function isVacuous(statement: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
+function isVacuous(
+  statement: PromiseStatement,
+  epochs: ReadonlyMap<number, StoredEpoch>,
+  suite: Suite,
+): boolean {
+  // An epoch whose breaks are unchanged has no draft, so the epoch of their last change stands for it.
+  const folder = epochs.get(statement.epoch)?.findFolder();
+  const made = folder && epochs.get(lastChangeOf(folder) ?? statement.epoch);
   if (!made) return false;
   const position = made.seal.header.inputs.indexOf(made.manifest.indexOf(statement.bank));
   return position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
 }
+
+/** Returns whether a promise in the ledger may be judged by an epoch's draft. An unreadable promise may be. */
+export function isDraftNeeded(
+  { results, ledger }: { readonly results: string; readonly ledger: string },
+  epoch: number,
+): boolean {
+  const isNeededBy = (file: string): boolean => {
+    const promise = parseJsonAs(promiseShape, readJsonAs(signedShape, file).text, file);
+    if (epoch <= promise.epoch)
+      return epoch === (lastChangeOf(folderWithSeal(results, promise.epoch)) ?? promise.epoch);
+    for (let earlier = promise.due; earlier < epoch; earlier++) {
+      const seal = join(folderWithSeal(results, earlier), 'seal.json');
+      if (!existsSync(seal) || readJsonAs(inputsShape, seal).inputs.includes(promise.bank)) return false;
+    }
+    return epoch >= promise.due;
+  };
+  return unlessRefused(() => pathsIn(join(ledger, 'promises'), /\.json$/).some(isNeededBy)) ?? true;
+}
+
+const inputsShape = v.object({ inputs: v.array(v.string()) });
 
 /** The shape of `draft.json`: the agreed draft, and the digests of the base's rows that its table names. */
 const draftFileShape = v.object({
@@ -108,12 +136,13 @@ const draftFileShape = v.object({
 
 function verdictByTable(
   statement: PromiseStatement,
-  { folder, manifest, seal, disclosurePenalties }: StoredEpoch,
+  { findFolder, manifest, seal, disclosurePenalties }: StoredEpoch,
   position: number,
   suite: Suite,
 ): [PromiseVerdict['verdict'], string] {
-  const file = join(folder, 'draft.json');
-  if (!existsSync(file)) return ['unproven', 'this bank has no draft.json; that of any other will do'];
+  const file = join(findFolder(), DRAFT_FILE);
+  if (!existsSync(file))
+    return ['unproven', 'this bank has no draft.json; that of the promising bank will do'];
   const { canonical, baseRows, commonClaimsRoot } = readJsonAs(draftFileShape, file);
   const draft = decode(draftCodec(manifest.size), fromHex(canonical));
   const { header } = seal;

@@ -1,8 +1,9 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
+import { Readable } from 'node:stream';
 import * as v from 'valibot';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { systemReason } from '../../system/errors.js';
@@ -11,7 +12,7 @@ import { epochFolder } from '../ledger/files.js';
 /** The files that have rows, with their sensitive values. */
 export const ROW_FILES = [CHANGES_FILE, TABLE_FILE];
 
-/** The only files of an epoch that are served. The whole table is not in its folder, but is written on request. */
+/** The only files of an epoch that are served. */
 export const RESULT_FILES = [
   'report.html',
   'breaks.csv',
@@ -20,6 +21,12 @@ export const RESULT_FILES = [
   'advice.json',
   'seal.json',
 ];
+
+/** The files that are not in an epoch's folder, but are rendered on request. */
+const RENDERED_FILES = RESULT_FILES.filter((name) => name !== CHANGES_FILE && name !== 'seal.json');
+
+/** Renders a file of an epoch in pieces. It throws `RESULT_UNAVAILABLE` or `RESULT_PRUNED` if the bank lacks its rows. */
+export type RenderFile = (epoch: number, name: string) => AsyncIterable<string>;
 
 const MAX_SEAL_BYTES = 64 * 2 ** 20;
 /** The number of epochs whose summaries are cached. */
@@ -66,8 +73,41 @@ export interface UnreadableEpoch {
 /** Reads a node's results folder, which has one folder for each epoch. */
 export class ResultReader {
   readonly #cache = new Map<number, PastEpoch>();
+  /** The start of the `breaks.csv` that was last rendered, because the page asks for it again and again. */
+  #rendered: { readonly epoch: number; readonly bytes: Buffer } | null = null;
 
-  constructor(private readonly directory: string) {}
+  constructor(
+    private readonly directory: string,
+    private readonly render?: RenderFile,
+  ) {}
+
+  /** Opens a file of an epoch or a period, which is rendered unless the folder has it. Returns null if there is none. */
+  open(epoch: number, name: string): Readable | null {
+    if (existsSync(this.path(epoch, name))) return createReadStream(this.path(epoch, name));
+    const hasRows = existsSync(this.path(epoch, CHANGES_FILE));
+    if (!this.render || !hasRows || !RENDERED_FILES.includes(name)) return null;
+    try {
+      return Readable.from(this.render(epoch, name), { objectMode: false });
+    } catch (error) {
+      if (isConcordatError(error) && /^RESULT_(UNAVAILABLE|PRUNED)$/.test(error.code)) return null;
+      throw error;
+    }
+  }
+
+  /** Returns the start of an epoch's `breaks.csv`, with one byte beyond the limit if it is longer. */
+  async #startOfBreaks(epoch: number): Promise<Buffer> {
+    if (this.#rendered?.epoch === epoch) return this.#rendered.bytes;
+    const chunks: Buffer[] = [];
+    let length = 0;
+    for await (const chunk of this.open(epoch, 'breaks.csv') ?? []) {
+      chunks.push(chunk);
+      length += chunk.length;
+      if (length > MAX_BREAKS_BYTES) break;
+    }
+    const bytes = Buffer.concat(chunks).subarray(0, MAX_BREAKS_BYTES + 1);
+    if (this.render && length > 0) this.#rendered = { epoch, bytes };
+    return bytes;
+  }
 
   /** Returns the path of an epoch's file. */
   path(epoch: number, file = ''): string {
@@ -93,7 +133,9 @@ export class ResultReader {
     try {
       const file = this.path(epoch, 'seal.json');
       const [{ mtime: at, size }, names] = await Promise.all([stat(file), readdir(this.path(epoch))]);
-      const files = RESULT_FILES.filter((name) => names.includes(name === TABLE_FILE ? CHANGES_FILE : name));
+      const files = RESULT_FILES.filter((name) =>
+        names.includes(RENDERED_FILES.includes(name) ? CHANGES_FILE : name),
+      );
       const known = this.#cache.get(epoch);
       if (known?.at.getTime() === at.getTime()) return { ...known, files };
       if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };
@@ -128,7 +170,7 @@ export class ResultReader {
     const lines: (readonly string[])[] = [];
     let isAll = false;
     try {
-      const bytes = await buffer(createReadStream(this.path(epoch, 'breaks.csv'), { end: MAX_BREAKS_BYTES }));
+      const bytes = await this.#startOfBreaks(epoch);
       const whole = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
       for (const { cells } of parseCsv(whole.toString())) if (lines.push(cells) > MAX_BREAKS_ROWS + 1) break;
       isAll = bytes.length <= MAX_BREAKS_BYTES && whole.length === bytes.length && lines.length > 0;

@@ -5,12 +5,10 @@
  */
 
 import { once } from 'node:events';
-import { open } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { TABLE_FILE } from '../../report/files/table-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -32,7 +30,7 @@ import {
   orConflict,
   type Panels,
 } from './panel.js';
-import { ResultReader, ROW_FILES } from './result-reader.js';
+import { type RenderFile, ResultReader, ROW_FILES } from './result-reader.js';
 import { createRouter, NOT_FOUND } from './router.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
@@ -51,8 +49,8 @@ export interface OperatorOptions {
   readonly results: string;
   /** The break ledger, if the page should show it. */
   readonly ledger?: Ledger;
-  /** Handles `GET /epochs/N/reconciled.csv`: returns the text of an epoch's whole table, in pieces. */
-  readonly table?: (epoch: number) => AsyncIterable<string>;
+  /** Renders the whole table and the reports of an epoch. */
+  readonly render?: RenderFile;
   /** The routes, metrics and sections of the node's jobs. */
   readonly panels: Panels;
   /**
@@ -84,7 +82,7 @@ const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none
 function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRoute[] {
   const { monitor, ledger, panels } = options;
   const [main] = panels;
-  const results = new ResultReader(options.results);
+  const results = new ResultReader(options.results, options.render);
   const shell = operatorShell();
   const renderMetrics = metricsRenderer(monitor, panels, results);
 
@@ -122,10 +120,9 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
       return handle(call);
     };
   const download: HttpHandler = ({ request, parameters: { epoch, name } }) => {
-    if (name !== TABLE_FILE || !options.table) return resultFile(results, Number(epoch), name!);
     // No row is sent until all are sorted.
-    request.socket.setTimeout(MAX_SORT_MS);
-    return wholeTable(options.table, Number(epoch));
+    if (name === TABLE_FILE) request.socket.setTimeout(MAX_SORT_MS);
+    return resultFile(results, Number(epoch), name!);
   };
 
   return [
@@ -180,25 +177,14 @@ const downloadHeaders = (epoch: number, name: string): HttpResponse['headers'] =
   'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
 });
 
-function wholeTable(table: (epoch: number) => AsyncIterable<string>, epoch: number): HttpResponse {
-  try {
-    return { status: 200, headers: downloadHeaders(epoch, TABLE_FILE), body: Readable.from(table(epoch)) };
-  } catch (error) {
-    if (!isConcordatError(error) || !/^RESULT_(UNAVAILABLE|PRUNED)$/.test(error.code)) throw error;
-    return json(404, { error: `epoch ${epoch} has no ${TABLE_FILE}` });
-  }
-}
-
-async function resultFile(results: ResultReader, epoch: number, name: string): Promise<HttpResponse> {
-  const file = await open(results.path(epoch, name)).catch((error) =>
-    error.code === 'ENOENT' ? null : Promise.reject(error),
-  );
+function resultFile(results: ResultReader, epoch: number, name: string): HttpResponse {
+  const file = results.open(epoch, name);
   if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
   const headers: HttpResponse['headers'] =
     name === 'report.html'
       ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
       : downloadHeaders(epoch, name);
-  return { status: 200, headers, body: file.createReadStream() };
+  return { status: 200, headers, body: file };
 }
 
 /**

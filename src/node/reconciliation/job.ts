@@ -33,6 +33,9 @@ import { ResultWriter } from './result-writer.js';
 import { Session } from './session.js';
 import type { ConnectedBank } from './types.js';
 
+/** The default of `keepResults`. */
+const KEEP_RESULTS = 1000;
+
 /** The epochs of a node. */
 export class ReconciliationJob implements MainJob {
   readonly name = 'reconciliation';
@@ -52,7 +55,7 @@ export class ReconciliationJob implements MainJob {
   constructor(private readonly context: JobContext) {
     const { config } = context.setup;
     this.#config = config;
-    this.#results = new ResultWriter(config);
+    this.#results = new ResultWriter({ ...config, keepResults: config.keepResults ?? KEEP_RESULTS });
     this.schedule = context.cut
       ? new CutSchedule(context.cut)
       : cronSchedule(config.epochs, this.#results.progress.since);

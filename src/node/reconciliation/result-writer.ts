@@ -1,17 +1,40 @@
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { ell2 } from '../../crypto/hashes/vrf.js';
+import type { Break } from '../../data/outcome/outcome.js';
+import { storedChanges } from '../../data/outcome/result.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { runOf, scheduledTimeOf } from '../../protocol/signing/run.js';
 import type { Suite } from '../../protocol/signing/suite.js';
+import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { jsonText } from '../../report/files/formats.js';
-import { type BankResult, outcomeFiles } from '../../report/files/outcome-files.js';
+import { CHANGES_FILE, changesCsv } from '../../report/files/table-csv.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
-import { type OutputFiles, replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
-import { epochFolder, epochFolders } from '../ledger/files.js';
+import {
+  type FileContent,
+  type OutputFiles,
+  replaceDirectory,
+  replaceFile,
+  temporaryBeside,
+} from '../../system/output.js';
+import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
-import { ledgerFiles } from '../ledger/observations.js';
+import { LineHistory } from '../ledger/line-history.js';
+import {
+  DRAFT_FILE,
+  lastChangeOf,
+  ledgerFiles,
+  OBSERVATIONS_FILE,
+  observationLines,
+  observationsFolder,
+  observe,
+} from '../ledger/observations.js';
+import { isDraftNeeded } from '../ledger/promises.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
 import {
   type ConsortiumConfiguration,
@@ -20,14 +43,13 @@ import {
 } from '../service/reconfiguration.js';
 import { removeBaseStore } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
-import { DIFFERENCES_FILE, differencesJsonl } from './differences-file.js';
 import {
+  breaksFolder,
   LIST_FILE,
   type ListFile,
   latestListFile,
   listJson,
   readListFile,
-  referenceTo,
   StoredResults,
 } from './stored-result.js';
 
@@ -58,11 +80,14 @@ export function runFields(run: number): { run: number; scheduled: string | null 
  * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it was offline or late,
  * `differs` if it computed another result.
  */
-export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
+export const resultState = ({ outcome, seal }: SealedOutput) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
 
 /** A sealed epoch, with the first epoch of its manifest. */
-interface NodeResult extends BankResult {
+interface NodeResult {
+  readonly manifest: Manifest;
+  readonly bank: string;
+  readonly sealed: SealedOutput;
   readonly firstEpoch: number;
 }
 
@@ -115,9 +140,7 @@ export class ResultWriter {
   /** The latest result with rows that was written. It is undefined until the folders have been searched. */
   #latest: Pick<ListFile, 'firstEpoch' | 'result'> | null | undefined;
 
-  constructor(
-    private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks' | 'keepResults'>,
-  ) {
+  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>) {
     this.progress = readProgress(config.directory);
   }
 
@@ -134,12 +157,18 @@ export class ResultWriter {
 
   /** Removes pruned folders, and the temporary files of a process that was killed while writing. */
   #sweep(): void {
-    for (const folder of [this.config.results, this.config.directory].filter((each) =>
+    const { results, directory } = this.config;
+    // These folders grow, and only an earlier process can have left something in them.
+    const others = this.#isSwept
+      ? []
+      : [sealsFolder(results), observationsFolder(results), breaksFolder(directory)];
+    for (const folder of [results, directory, ...others].filter((each) =>
       statSync(each, { throwIfNoEntry: false })?.isDirectory(),
     ))
       for (const name of readdirSync(folder))
-        if (/^(\d+(\.\w+\.json)?|records|barrier|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
+        if (/^(\d+(\.\w+\.json|\.jsonl)?|records|barrier|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
+    this.#isSwept = true;
   }
 
   /**
@@ -148,7 +177,6 @@ export class ResultWriter {
    */
   writeFolder(epoch: number, files: OutputFiles): void {
     if (!this.#isSwept) this.#sweep();
-    this.#isSwept = true;
     replaceDirectory(epochFolder(this.config.results, epoch), files, FOLDER_MODE);
   }
 
@@ -172,42 +200,48 @@ export class ResultWriter {
     }
   }
 
-  /** Writes the folder of a sealed epoch. It reads the store by itself, because the bank may have closed it. */
+  /**
+   * Writes the folder of a sealed epoch. It reads the store by itself, because the bank may have closed it. The changes
+   * of breaks are durable before the folder that refers to them, and are ignored if a crash comes in between.
+   */
   #write(pending: PendingResult): void {
     const { manifest, bank, sealed, firstEpoch, info } = pending;
-    const { epoch, seal } = sealed;
-    const { results, directory, unmaskedBreaks } = this.config;
+    const { epoch, seal, draft } = sealed;
+    const { results, directory } = this.config;
     const state = resultState(sealed);
-    const write = (files: ReturnType<typeof outcomeFiles>, details = {}): void => {
-      for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
+    const draftFiles = () => ledgerFiles(manifest, bank, { ...sealed, outcome: null });
+    const write = (files: Map<string, FileContent>, details = {}): void => {
       const run = runFields(runOf(seal.header));
       const about = { version: 1, epoch, bank, state, written: new Date(), ...run, ...details, ...info };
+      files.set('seal.json', jsonText(sealDocument(manifest, seal)));
       this.writeFolder(epoch, files.set('epoch.json', jsonText(about)));
     };
     if (state !== 'complete') {
-      write(new Map([['seal.json', jsonText(sealDocument(manifest, seal))]]));
+      write(draftFiles());
       return;
     }
     if (this.#latest === undefined) this.#latest = latestListFile(results);
     const stored = new StoredResults(manifest, directory, firstEpoch);
     try {
-      const result = referenceTo(manifest, epoch, sealed.outcome!);
-      const base = stored.find(result)?.base;
+      // Another manifest may have another schema, so its first result is written as a whole.
+      const earlier = this.#latest?.firstEpoch === firstEpoch ? { ...this.#latest.result, ids: null } : null;
+      const sketchKey = draft ? sketchKeyOf(manifest, ell2.proofToHash(draft.saltProof)) : null;
+      const added = stored.add(epoch, sealed.outcome!, sketchKey, earlier);
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
-      if (!base) {
+      if (!added) {
         this.#write({ ...pending, sealed: { ...sealed, outcome: null } });
         return;
       }
-      const outcome = { ...sealed.outcome!, base };
-      // Another manifest may have another schema, so its first result is written as a whole.
-      const earlier = this.#latest?.firstEpoch === firstEpoch ? this.#latest.result : null;
-      const earlierRows = earlier && stored.find(earlier);
+      const result = added.reference;
+      const earlierRows = earlier && unlessRefused(() => stored.find(earlier));
       const previous = earlierRows && earlier;
-      const files = outcomeFiles(
-        { manifest, bank, sealed: { ...sealed, outcome } },
-        { previous: earlierRows, unmaskedBreaks, advice: true },
-      );
-      files.set(DIFFERENCES_FILE, differencesJsonl(manifest.schema, outcome, unmaskedBreaks));
+      const changedIn = this.#writeObservations(pending, added.breaks, earlier?.epoch ?? null);
+      // A draft names every break under a new id, so it cannot be stored as changes.
+      const keepsDraft = changedIn === epoch || isDraftNeeded(this.config, epoch);
+      const files = new Map<string, FileContent>(keepsDraft ? draftFiles() : []);
+      const changes = storedChanges(earlierRows, added.result);
+      files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, { isNeutral: false }));
+      files.set(OBSERVATIONS_FILE, jsonText({ version: 1, changedIn }));
       files.set(
         LIST_FILE,
         listJson(epochFolder(results, epoch), { directory, firstEpoch, result, previous }),
@@ -219,8 +253,21 @@ export class ResultWriter {
     }
   }
 
+  /** Stores the ledger's observations as changes since an earlier epoch, and returns the epoch of their last change. */
+  #writeObservations(
+    { manifest, bank, sealed }: NodeResult,
+    breaks: readonly Break[],
+    earlier: number | null,
+  ): number {
+    const { results } = this.config;
+    const since =
+      earlier === null ? null : unlessRefused(() => lastChangeOf(folderWithSeal(results, earlier)));
+    const lines = observationLines(observe(manifest, bank, { breaks }));
+    return new LineHistory(observationsFolder(results)).write(sealed.epoch, since, lines).changedIn;
+  }
+
   /**
-   * Deletes the bases that no remaining folder refers to, if `keepResults` is set.
+   * Deletes the bases and breaks that no remaining folder refers to, if `keepResults` is set.
    * @param firstEpochs the first epoch of each manifest, up to the one in force
    * @param current the root of the next epoch's base, or null while the bank fetches it
    * @param pruneBefore deletes the earlier bases from the store of the manifest in force
@@ -235,6 +282,8 @@ export class ResultWriter {
     if (this.#basesPrunedAt === this.#prunedAt || this.#pending.size > 0) return;
     const folder = epochFolders(results).find((each) => existsSync(join(each, LIST_FILE)));
     const oldest = folder ? readListFile(folder) : null;
+    if (oldest)
+      new LineHistory(breaksFolder(directory)).pruneBefore((oldest.previous ?? oldest.result).changedIn);
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
     const root = oldest ? fromHex((oldest.previous ?? oldest.result).base) : current;
     if (!root) return;
@@ -246,7 +295,7 @@ export class ResultWriter {
   }
 
   /**
-   * Deletes the oldest result folder beyond `keepResults`, atomically by a rename. One call deletes one
+   * Deletes the oldest result folder beyond `keepResults`, but keeps its seal. One call deletes one
    * folder, so that a backlog does not delay an epoch. Only folders of epochs before `progress.published` are
    * counted or touched.
    * @throws `OUTPUT_FAILED`
@@ -272,11 +321,26 @@ export class ResultWriter {
         this.#prunedAt = published;
       } else {
         const folder = epochFolder(results, oldest);
+        this.#keepSeal(oldest);
         renameSync(folder, temporaryBeside(folder));
         onRemoved(oldest);
         this.#sweep();
       }
     });
+  }
+
+  /** Copies the seal of a folder that is about to be deleted, and the files from which the ledger is computed. */
+  #keepSeal(epoch: number): void {
+    const { results } = this.config;
+    const names = ['seal.json', OBSERVATIONS_FILE];
+    if (isDraftNeeded(this.config, epoch)) names.push(DRAFT_FILE);
+    const files = new Map<string, FileContent>();
+    for (const name of names) {
+      const file = join(epochFolder(results, epoch), name);
+      if (existsSync(file)) files.set(name, [readInput(file)]);
+    }
+    if (files.has('seal.json'))
+      replaceDirectory(epochFolder(sealsFolder(results), epoch), files, FOLDER_MODE);
   }
 
   /**

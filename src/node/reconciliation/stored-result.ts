@@ -1,6 +1,6 @@
 /**
- * The rows of a node's results. A results folder has no whole table. Its file `list.json` names a base in the node's
- * store and has the result's list, and likewise for the previous result, from which `changes.csv` starts.
+ * The rows and breaks of a node's results. A results folder has neither. Its file `list.json` names a base in the node's
+ * store and a version of its history of breaks, and likewise for the previous result, from which `changes.csv` starts.
  */
 
 import { existsSync } from 'node:fs';
@@ -10,23 +10,37 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
 import { type Result, resultListCodec } from '../../data/outcome/result.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { jsonText } from '../../report/files/formats.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
+import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
 import { openBaseStore, type StoredBases } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
+import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 
 /** The name of the file in an epoch's folder. It is as confidential as the table, and never served over HTTP. */
 export const LIST_FILE = 'list.json';
 
+/** Returns the folder of the history of breaks in a node's state folder. */
+export const breaksFolder = (directory: string): string => join(directory, 'breaks');
+
 const referenceShape = v.object({
   epoch: naturalNumber,
   base: hex32,
+  /** The encoded list, without its items. */
   list: v.pipe(v.string(), v.base64()),
+  /** The version of the history that has those items and the breaks. */
+  changedIn: naturalNumber,
+  /** The encoded ids of that version's keys. A previous result has none, because only its rows are read. */
+  ids: v.nullable(v.pipe(v.string(), v.base64())),
+  sketchKey: v.nullable(hex32),
 });
 const listShape = v.object({
   version: v.literal(1),
@@ -41,7 +55,7 @@ const listShape = v.object({
 /** The contents of {@link LIST_FILE}. */
 export type ListFile = v.InferOutput<typeof listShape>;
 
-/** A result without its rows: the root of its base in hexadecimal, and its encoded list in base64. */
+/** A result without its rows and breaks. */
 export type ResultReference = ListFile['result'];
 
 /**
@@ -66,19 +80,10 @@ export function latestListFile(results: string): ListFile | null {
 export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): string =>
   jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
 
-/** Returns the reference to the result of an epoch. */
-export function referenceTo(
-  { schema }: WireRecordFormat,
-  epoch: number,
-  { base, list }: Result,
-): ResultReference {
-  const encoded = Buffer.from(encode(resultListCodec(schema), list));
-  return { epoch, base: toHex(base.summary.root), list: encoded.toString('base64') };
-}
-
-/** Reads the results of one manifest from a node's store. The node may run meanwhile, in any process. */
+/** Accesses the results of one manifest in a node's store. The node may run meanwhile, in any process. */
 export class StoredResults {
   readonly #path: string;
+  readonly #history: LineHistory;
   readonly #bases: StoredBases | null;
 
   /** @param directory the node's state folder */
@@ -87,19 +92,22 @@ export class StoredResults {
     directory: string,
     firstEpoch: number,
   ) {
+    this.#history = new LineHistory(breaksFolder(directory));
     this.#path = basesPath(storeFolder(directory, firstEpoch));
     this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }
 
   /**
-   * Returns a result, which is readable until `close`. Returns null if the store lacks its base.
+   * Returns a result, which is readable until `close`. Returns null if the store lacks its base or its breaks.
    * @throws `INPUT_UNREADABLE`
    */
-  find({ base: root, list }: ResultReference): Result | null {
-    const base = this.#bases?.get(fromHex(root));
+  find(reference: ResultReference): Result | null {
+    const stored = this.#linesOf(reference);
+    if (!stored) return null;
     const codec = resultListCodec(this.format.schema);
-    const bytes = new Uint8Array(Buffer.from(list, 'base64'));
-    return base ? { base, list: asInput(LIST_FILE, () => decode(codec, bytes)) } : null;
+    const bytes = new Uint8Array(Buffer.from(reference.list, 'base64'));
+    const list = asInput(LIST_FILE, () => ({ ...decode(codec, bytes), ...listItemsOf(stored) }));
+    return { base: stored.base, list };
   }
 
   /**
@@ -111,6 +119,46 @@ export class StoredResults {
     if (result) return result;
     const { epoch } = reference;
     throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `${this.#path} lacks the rows of epoch ${epoch}`);
+  }
+
+  /**
+   * Like {@link get}, with the breaks and explanations. The seal does not cover those.
+   * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
+   */
+  outcome(reference: ResultReference): ReportedOutcome {
+    return reportedOutcomeOf(this.get(reference), this.#linesOf(reference)!);
+  }
+
+  /**
+   * Stores what an outcome has beside its base, as changes against an earlier result. Returns the reference, the result,
+   * and the breaks in the order of {@link outcome}. Returns null if the store lacks the base.
+   * @throws `OUTPUT_FAILED`
+   */
+  add(epoch: number, outcome: Outcome, sketchKey: Uint8Array | null, earlier: ResultReference | null) {
+    const { root } = outcome.base.summary;
+    const base = this.#bases?.get(root);
+    if (!base) return null;
+    const encoded = new OutcomeLines({ ...outcome, base });
+    const { changedIn, lines } = this.#history.write(epoch, earlier?.changedIn ?? null, encoded.lines);
+    const { ids, breaks } = encoded.arrange(lines, sketchKey && new SketchKey(sketchKey));
+    const bare = { ...outcome.list, rows: [], undecidedIds: [], undecidedRows: [] };
+    const list = Buffer.from(encode(resultListCodec(this.format.schema), bare)).toString('base64');
+    const reference = {
+      epoch,
+      base: toHex(root),
+      list,
+      changedIn,
+      ids,
+      sketchKey: sketchKey && toHex(sketchKey),
+    };
+    return { reference, result: { base, list: outcome.list }, breaks };
+  }
+
+  #linesOf({ base: root, changedIn, ids, sketchKey }: ResultReference): StoredLines | null {
+    const base = this.#bases?.get(fromHex(root));
+    const version = base && this.#history.read(changedIn);
+    if (!version) return null;
+    return { base, lines: version.lines, ids, key: sketchKey ? new SketchKey(fromHex(sketchKey)) : null };
   }
 
   close(): void {

@@ -23,7 +23,9 @@ export interface NamedResult {
   readonly manifest: Manifest;
   /** The name of the bank. */
   readonly bank: string;
-  readonly sealed: SealedOutput & { readonly outcome: Outcome };
+  readonly sealed: Pick<SealedOutput, 'epoch' | 'seal' | 'inputs'> & {
+    readonly outcome: Pick<Outcome, 'statistics'>;
+  };
   readonly details: ReturnType<typeof nameOutcome>;
 }
 

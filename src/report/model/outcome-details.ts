@@ -68,6 +68,16 @@ export interface OutcomeDetails {
   readonly timeline: Timeline | null;
 }
 
+/** @internal The parts of an outcome that reports show. */
+export interface ReportedOutcome
+  extends Pick<
+    Outcome,
+    'base' | 'list' | 'statistics' | 'breaks' | 'tolerated' | 'unopened' | 'explanations'
+  > {
+  /** The rows of the keys on which inputs differed. */
+  readonly contested: readonly OutcomeRow[];
+}
+
 /**
  * Converts an outcome into readable form, adds patterns and advice, and redacts sensitive values.
  * @param visible the breaks and explanations to report, if they are not the outcome's own
@@ -75,7 +85,7 @@ export interface OutcomeDetails {
  */
 export function nameOutcome(
   { schema, faults }: { readonly schema: Schema; readonly faults: number },
-  outcome: Outcome,
+  outcome: Outcome | ReportedOutcome,
   visible: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
 ): Pick<
   OutcomeDetails,
@@ -92,7 +102,8 @@ export function nameOutcome(
   const { unopened = [] } = outcome;
   const all = countRows(outcome);
   const partial = outcome.list.rows.filter(({ values }) => values.includes(undefined)).length;
-  const byKey = new Map(contestedRows(outcome).map((row) => [toHex(row.keyDigest), row]));
+  const contested = 'contested' in outcome ? outcome.contested : contestedRows(outcome);
+  const byKey = new Map(contested.map((row) => [toHex(row.keyDigest), row]));
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
   const keys = new Map<Uint8Array, string>();
   // A custom reconcile function can return an explanation without its row. The digest then stands for the key.

@@ -144,6 +144,9 @@ describe('canary values', () => {
       monitor,
       panels,
       results: world.at('a/results'),
+      async *render(epoch, name) {
+        yield world.report('a', epoch, name);
+      },
       requestEpoch: () => ({ epoch: 1 }),
     });
     for (const path of [
@@ -166,7 +169,11 @@ describe('canary values', () => {
     expect(all.check).toContain('not shown');
     expect(all['epoch.json']).toContain('leaves out 1 row');
     expect(all['changes.csv']).not.toContain('filtered');
-    expect(leaking(all)).toEqual(['breaks-unmasked.csv', 'changes.csv', 'differences.jsonl']);
+    expect(leaking(all)).toEqual(['changes.csv']);
+    expect(leaking(filesIn('a/results/sightings'))).toEqual([]);
+    for (const bank of 'ab') await said('export', '--config', `${bank}/node.json`, '--out', `${bank}/out`);
+    expect(leaking(filesIn('a/out'))).toEqual(['breaks-unmasked.csv', 'reconciled.csv', 'tree.bin']);
+    expect(leaking(filesIn('b/out'))).toEqual(['reconciled.csv', 'tree.bin']);
     expect(leaking(filesIn('b/results/000000'))).toEqual(['changes.csv']);
   });
 });

@@ -211,7 +211,17 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
       for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank]!, sealed[bank]!))
         writeFileSync(join(folder, name), text);
       return use(
-        new Map([[0, { folder, manifest, seal: sealed[bank]!.seal, disclosurePenalties: [0, 0, 0, 0] }]]),
+        new Map([
+          [
+            0,
+            {
+              findFolder: () => folder,
+              manifest,
+              seal: sealed[bank]!.seal,
+              disclosurePenalties: [0, 0, 0, 0],
+            },
+          ],
+        ]),
       );
     } finally {
       rmSync(folder, { recursive: true });

@@ -5,11 +5,11 @@ import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
+import { bankFiles } from '../../report/files/bank-files.js';
 
 export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';
@@ -25,7 +25,7 @@ export async function served(...others: Panel[]) {
   const folder = new Folder();
   replaceDirectory(
     folder.at('000000'),
-    new Map([...outcomeFiles({ manifest, bank: 'bank-3', sealed }), ...wholeTableFiles(sealed.outcome!)]),
+    new Map([...bankFiles({ manifest, bank: 'bank-3', sealed }), ...wholeTableFiles(sealed.outcome!)]),
   );
   const node = { now: 0, asked: 0, status: {} as Partial<NodeStatus> };
   const monitor = new Monitor(

@@ -12,7 +12,7 @@ let writer: ResultWriter;
 
 beforeEach(() => {
   folder = new Folder();
-  const config = { results: folder.at('results'), directory: folder.path, unmaskedBreaks: false };
+  const config = { results: folder.at('results'), directory: folder.path, ledger: folder.at('ledger') };
   writer = new ResultWriter({ ...config, keepResults: 1 });
   writer.add({ manifest, bank: manifest.banks[0]!.id, sealed, firstEpoch: 0 }, null);
   writer.flush(() => {});

@@ -177,7 +177,10 @@ describe('nodes in service', () => {
     await world.said('abcd', 'clock jumped');
     world.request('ab');
     expect(await world.sealed('ad', 1)).toEqual(['complete', 'seal-only']);
-    expect(world.json('a/results/000000/advice.json')).toMatchObject({ patterns: [], advice: { cells: [] } });
+    expect(JSON.parse(world.report('a', 0, 'advice.json'))).toMatchObject({
+      patterns: [],
+      advice: { cells: [] },
+    });
     const scheduled = [0, 1].map((epoch) => world.json(`a/results/00000${epoch}/epoch.json`).scheduled);
     expect(scheduled).toEqual([`${new Date(Date.now()).getUTCFullYear()}-01-01T00:00:00.000Z`, null]);
     // As if it was killed between store and folder.
@@ -289,7 +292,7 @@ describe('nodes in service', () => {
 });
 
 describe('results', () => {
-  it('are pruned only on request, oldest first, and nothing else is', () => {
+  it('are pruned only beyond the limit, oldest first, and nothing else is', () => {
     const others = ['000003.kept', '000009', '2024'];
     for (const name of ['000000', '000001', '000002', '000007', ...others])
       mkdirSync(world.at(`results/${name}/inner`), { recursive: true });
@@ -299,7 +302,7 @@ describe('results', () => {
       const results = new ResultWriter({
         results: world.at('results'),
         directory: world.path,
-        unmaskedBreaks: false,
+        ledger: world.at('ledger'),
         keepResults,
       });
       const epochs: number[] = [];

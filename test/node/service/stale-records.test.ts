@@ -44,7 +44,7 @@ async function expectSealed(time: number, balance: string): Promise<void> {
     expect(world.lines).toContainEqual(expect.objectContaining({ bank, msg: 'epoch sealed', ...run }));
   }
   expect(world.table('a', 0)).toBe(`k,v\n1,${balance}\n`);
-  expect(world.text('a/results/000000/breaks.csv').trim().split('\n')).toHaveLength(1);
+  expect(world.report('a', 0, 'breaks.csv').trim().split('\n')).toHaveLength(1);
 }
 
 describe('a state file', () => {

@@ -27,8 +27,9 @@ import {
   signManifest,
 } from '../../../src/protocol/config/setup.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument, readManifest, readSeal } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
@@ -200,6 +201,21 @@ export class World extends Folder {
     const { file, results } = openResultFolder(this.at(epochFolder(`${bank}/results`, epoch)), manifest);
     try {
       return [...reconciledCsv(manifest.schema, resultRows(results.get(file.result)))].join('');
+    } finally {
+      results.close();
+    }
+  }
+
+  /** Renders one of a bank's reports of an epoch, from its store. */
+  report(bank: string, epoch: number, name: string): string {
+    const manifest = readManifest(this.json(`${bank}/manifest.json`), suite);
+    const folder = epochFolder(`${bank}/results`, epoch);
+    const seal = readSeal(this.json(`${folder}/seal.json`), manifest);
+    const { file, results } = openResultFolder(this.at(folder), manifest);
+    try {
+      return [
+        ...outcomeFiles({ manifest, bank, seal, outcome: results.outcome(file.result) }).get(name)!,
+      ].join('');
     } finally {
       results.close();
     }

@@ -13,7 +13,6 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
-import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { signaturesJson, verifySealedTable, wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { costTiles } from '../../../src/report/html/first-screen.js';
 import { comparedWithOprf, oprfFacts } from '../../../src/report/text/oprf-words.js';
@@ -24,6 +23,7 @@ import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
 import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';
+import { bankFiles } from '../../report/files/bank-files.js';
 import { consortium, Net } from '../fixtures/network.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
 
@@ -155,7 +155,7 @@ describe('an epoch with OPRF outputs', () => {
     const { seal } = sealed;
     replaceDirectory(
       folder.at('o'),
-      new Map([...outcomeFiles({ manifest, bank: 'a', sealed }), ...wholeTableFiles(sealed.outcome!)]),
+      new Map([...bankFiles({ manifest, bank: 'a', sealed }), ...wholeTableFiles(sealed.outcome!)]),
     );
     folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
     const signatures = [0, 1, 2, 3].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));

@@ -4,10 +4,10 @@ import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { sealedTable } from '../../../src/protocol/seal/sealed-outcome.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { type BankResult, outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net, sampleDataset } from '../../protocol/fixtures/network.js';
+import { type BankResult, bankFiles } from './bank-files.js';
 
 let fixture: Fixture;
 /** The results of bank 3, whose record 4 is wrong, and of bank 1. */
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 
 const textOf = (result: BankResult, name: string, style = {}): string => {
-  const content = outcomeFiles(result, style).get(name)!;
+  const content = bankFiles(result, style).get(name)!;
   return typeof content === 'string' ? content : [...content].join('');
 };
 const breaksOf = (result: BankResult): Record<string, string>[] => {
@@ -50,7 +50,7 @@ describe('the files of a node’s outcome', () => {
 
   it('tell a bank nothing of what others hold and was not opened', () => {
     expect(breaksOf(other)).toMatchObject([{ about: 'record', mine_is: 'agreed', dissenters: 'bank-3' }]);
-    for (const name of outcomeFiles(other).keys()) expect(textOf(other, name)).not.toMatch(/987.?654/);
+    for (const name of bankFiles(other).keys()) expect(textOf(other, name)).not.toMatch(/987.?654/);
   });
 
   it('have a page that says whose it is, who had what part, and of no costs that nobody knows', () => {
@@ -71,7 +71,7 @@ describe('the files of a node’s outcome', () => {
   it('are refused where there is no outcome, and where it is not what was sealed', () => {
     const { sealed } = own;
     const changed = (change: object): string =>
-      codeOf(() => outcomeFiles({ ...own, sealed: { ...sealed, ...change } }));
+      codeOf(() => bankFiles({ ...own, sealed: { ...sealed, ...change } }));
     expect(changed({ outcome: null })).toBe('OUTCOME_MISSING');
     expect(changed({ outcome: { ...sealed.outcome!, root: new Uint8Array(32) } })).toBe('OUTCOME_UNSEALED');
   });

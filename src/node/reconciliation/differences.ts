@@ -1,0 +1,45 @@
+/** The breaks and explanations of an epoch, as `openBank` returns them. */
+
+import { type Break, type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
+import { withJsonForm } from '../../data/schema/row.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+
+type Differences = Pick<ReconciledTable, 'breaks' | 'explanations'>;
+
+/**
+ * Returns the breaks and explanations with the types of their values.
+ * @param isUnmasked whether to keep the values of sensitive fields
+ */
+export function typedDifferences(schema: Schema, outcome: ReportedOutcome, isUnmasked: boolean) {
+  // Only the rows that a difference refers to are converted, because the table may have millions.
+  const table = reconciledTable(schema, outcome, outcome.contested);
+  const isRedacted = hasSensitive(schema) && !isUnmasked;
+  const { breaks, explanations } = isRedacted ? redact(schema, table) : table;
+  return { isRedacted, breaks, explanations };
+}
+
+/** Leaves out every value, record and key that contains a sensitive field. */
+function redact(schema: Schema, { breaks, explanations }: Differences): Differences {
+  const isSensitive = (field: string): boolean =>
+    schema.fields.some(({ name, sensitive }) => name === field && sensitive);
+  const hidesKeys = schema.key.some(isSensitive);
+  // An id is a hash of the key, against which guesses could be tested, so it is replaced by a number.
+  const numbers = new Map([...new Set(breaks.map(({ id }) => id))].map((id, i) => [id, `#${i + 1}`]));
+  const redactBreak = ({ agreed, sides, ...each }: Break): Break => {
+    const hidesValues = each.field === null || isSensitive(each.field);
+    return withJsonForm({
+      ...each,
+      ...(hidesKeys && { key: null, id: numbers.get(each.id)! }),
+      // An exception from a custom rule may quote any value that the rule was given.
+      reason: each.reason.replace(/ failed: .*/s, ' failed'),
+      ...(!hidesValues && agreed !== undefined && { agreed }),
+      sides: hidesValues ? sides.map(({ banks, holds }) => ({ banks, holds })) : sides,
+    }) as Break;
+  };
+  return {
+    breaks: breaks.map(redactBreak),
+    explanations: explanations.filter(({ field }) => !hidesKeys && !isSensitive(field)),
+  };
+}

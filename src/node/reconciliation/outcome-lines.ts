@@ -1,0 +1,219 @@
+/**
+ * Converts the part of an outcome that is not in its base to lines for a `LineHistory`, and back. A break that stays
+ * the same must give the same line, but the id of its key changes with every epoch. Lines therefore have no ids. An id is
+ * derived again from the epoch's sketch key, and is stored only if that fails, as when this bank does not know the key.
+ */
+
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { compareBytes, equalOrAbsent, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import type { Base } from '../../data/base/base.js';
+import { isBaseRowId } from '../../data/conflict/base-version.js';
+import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
+import {
+  type Break,
+  contestedRows,
+  type ExplainedDecision,
+  type Outcome,
+  type ToleratedDifference,
+} from '../../data/outcome/outcome.js';
+import type { OutcomeRow, Result, ResultList, UndecidedKey } from '../../data/outcome/result.js';
+import type { Entry } from '../../data/records/dataset.js';
+import type { SketchKey } from '../../data/sketch/sketch-key.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+
+/** The findings on one row of the conflict table. */
+interface KeyFindings {
+  keyDigest: Uint8Array | null;
+  /** Present if the result lists the key among its undecided ids. */
+  unvouched?: boolean;
+  readonly breaks: Omit<Break, 'id'>[];
+  readonly tolerated: Omit<ToleratedDifference, 'id'>[];
+}
+
+/** The contents of each kind of line. */
+interface Contents {
+  summary: Required<Pick<Outcome, 'statistics' | 'unopened'>>;
+  listed: OutcomeRow;
+  suspended: UndecidedKey;
+  contested: OutcomeRow;
+  /** The explanations of one key, which stay together and in the order of its fields. */
+  explanations: ExplainedDecision[];
+  key: KeyFindings;
+  undecided: KeyFindings;
+}
+
+/** Wraps the values that JSON lacks. */
+function toJson(value: unknown): unknown {
+  if (value === undefined) return { $undefined: true };
+  if (typeof value === 'bigint') return { $integer: String(value) };
+  if (typeof value !== 'object' || value === null) return value;
+  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') };
+  if (Array.isArray(value)) return value.map(toJson);
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, toJson(member)]));
+}
+
+function fromJson(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (Array.isArray(json)) return json.map(fromJson);
+  if ('$undefined' in json) return undefined;
+  if ('$integer' in json) return BigInt(json.$integer as string);
+  if ('$bytes' in json) return new Uint8Array(Buffer.from(json.$bytes as string, 'base64'));
+  return Object.fromEntries(Object.entries(json).map(([name, member]) => [name, fromJson(member)]));
+}
+
+const lineOf = <K extends keyof Contents>(kind: K, contents: Contents[K]): string =>
+  JSON.stringify([kind, toJson(contents)]);
+const isOfKind = (line: string, kind: keyof Contents): boolean => line.startsWith(`["${kind}"`);
+const contentsOf = <K extends keyof Contents>(lines: readonly string[], kind: K): Contents[K][] =>
+  lines.filter((line) => isOfKind(line, kind)).map((line) => fromJson(JSON.parse(line)[1]) as Contents[K]);
+
+/** Leaves out the OPRF elements, which reports do not use and a record of the base lacks. */
+const plainEntry = (entry: Entry | null): Entry | null =>
+  entry && { keyDigest: entry.keyDigest, digest: entry.digest, bytes: entry.bytes, values: entry.values };
+
+/** The kinds of lines that have an id, in the order in which their ids are stored. */
+const KINDS_WITH_ID = ['undecided', 'key'] as const;
+/** The byte that says how an id is found. Only `stored` is followed by the id. */
+const ID_SOURCE = { key: 0, baseRow: 1, stored: 2 };
+
+function deriveId(
+  source: number,
+  keyDigest: Uint8Array | null,
+  base: Base,
+  key: SketchKey | null,
+): Uint8Array | null {
+  if (!keyDigest || !key) return null;
+  if (source === ID_SOURCE.key) return key.keyId(keyDigest);
+  const row = base.findByDigest(keyDigest);
+  return row && key.baseRowId(row.number);
+}
+
+interface IdentifiedKey {
+  readonly id: Uint8Array;
+  readonly findings: KeyFindings;
+}
+
+const breaksOf = (keys: readonly IdentifiedKey[]): Break[] =>
+  keys.flatMap(({ id, findings }) => findings.breaks.map((each) => ({ ...each, id })));
+
+function groupByKey({ breaks, tolerated = [], decisions, list }: Outcome): IdentifiedKey[] {
+  const keys = new Map<string, IdentifiedKey>();
+  const findingsOf = (id: Uint8Array): KeyFindings => {
+    const name = toHex(id);
+    if (!keys.has(name)) keys.set(name, { id, findings: { keyDigest: null, breaks: [], tolerated: [] } });
+    return keys.get(name)!.findings;
+  };
+  for (const { id, ...each } of breaks) {
+    const findings = findingsOf(id);
+    const sides = each.sides.map((side) => ({ ...side, entry: plainEntry(side.entry) }));
+    findings.breaks.push({ ...each, entry: plainEntry(each.entry), sides });
+    findings.keyDigest ??= each.entry?.keyDigest ?? null;
+  }
+  for (const { id, ...each } of tolerated) findingsOf(id).tolerated.push(each);
+  for (const { name, unvouched } of list.undecidedIds) findingsOf(name).unvouched = unvouched;
+  for (const [{ id }, result] of decisions ?? []) {
+    const findings = keys.get(toHex(id))?.findings;
+    if (findings && result.type === 'settled') findings.keyDigest = result.winner.keyDigest;
+    if (findings && result.type === 'decided') findings.keyDigest = result.decision.keyDigest;
+  }
+  return [...keys.values()];
+}
+
+function append<T>(groups: Map<string, T[]>, name: string, item: T): void {
+  const group = groups.get(name);
+  if (group) group.push(item);
+  else groups.set(name, [item]);
+}
+
+/** An outcome as lines. */
+export class OutcomeLines {
+  readonly lines: string[];
+  /** The keys by their line. Keys that this bank does not know can have equal lines. */
+  readonly #keys = new Map<string, IdentifiedKey[]>();
+
+  constructor(private readonly outcome: Outcome) {
+    const { statistics, unopened = [], list, explanations } = outcome;
+    const explained = new Map<string, ExplainedDecision[]>();
+    for (const each of explanations) append(explained, toHex(each.keyDigest), each);
+    this.lines = [
+      lineOf('summary', { statistics, unopened }),
+      ...list.rows.map((row) => lineOf('listed', row)),
+      ...list.undecidedRows.map((key) => lineOf('suspended', key)),
+      ...contestedRows(outcome).map(({ keyDigest, values }) => lineOf('contested', { keyDigest, values })),
+      ...[...explained.values()].map((each) => lineOf('explanations', each)),
+    ];
+    for (const key of groupByKey(outcome)) {
+      const line = lineOf('unvouched' in key.findings ? 'undecided' : 'key', key.findings);
+      append(this.#keys, line, key);
+      this.lines.push(line);
+    }
+  }
+
+  /** Returns the encoded ids for the lines in their stored order, and the breaks as they will be read. Call it once. */
+  arrange(stored: readonly string[], key: SketchKey | null): { ids: string; breaks: Break[] } {
+    const keys = KINDS_WITH_ID.flatMap((kind) => stored.filter((line) => isOfKind(line, kind))).map(
+      (line) => this.#keys.get(line)!.pop()!,
+    );
+    const encoded = keys.map(({ id, findings }) => {
+      const source = isBaseRowId(id) ? ID_SOURCE.baseRow : ID_SOURCE.key;
+      const isDerived = equalOrAbsent(deriveId(source, findings.keyDigest, this.outcome.base, key), id);
+      return isDerived ? Uint8Array.of(source) : Uint8Array.of(ID_SOURCE.stored, ...id);
+    });
+    return { ids: deflateRawSync(joinBytes(encoded)).toString('base64'), breaks: breaksOf(keys) };
+  }
+}
+
+/** The lines of an epoch, with what gives their ids. */
+export interface StoredLines {
+  readonly lines: readonly string[];
+  readonly base: Base;
+  readonly ids: string | null;
+  readonly key: SketchKey | null;
+}
+
+/** @param kinds a prefix of {@link KINDS_WITH_ID} */
+function readKeys(
+  { lines, base, ids, key }: StoredLines,
+  kinds: readonly ('undecided' | 'key')[],
+): IdentifiedKey[] {
+  if (ids === null) return [];
+  const bytes = new Uint8Array(inflateRawSync(Buffer.from(ids, 'base64')));
+  let position = 0;
+  return kinds
+    .flatMap((kind) => contentsOf(lines, kind))
+    .map((findings) => {
+      const source = bytes[position++]!;
+      if (source !== ID_SOURCE.stored)
+        return { id: deriveId(source, findings.keyDigest, base, key)!, findings };
+      position += KEY_ID_LENGTH;
+      return { id: bytes.slice(position - KEY_ID_LENGTH, position), findings };
+    });
+}
+
+/** Returns the items of a result's list. */
+export function listItemsOf(
+  stored: StoredLines,
+): Pick<ResultList, 'rows' | 'undecidedIds' | 'undecidedRows'> {
+  const byName = (a: UndecidedKey, b: UndecidedKey) => compareBytes(a.name, b.name);
+  const undecided = readKeys(stored, ['undecided']);
+  return {
+    rows: contentsOf(stored.lines, 'listed').sort((a, b) => compareBytes(a.keyDigest, b.keyDigest)),
+    undecidedIds: undecided
+      .map(({ id, findings }) => ({ name: id, unvouched: findings.unvouched! }))
+      .sort(byName),
+    undecidedRows: contentsOf(stored.lines, 'suspended').sort(byName),
+  };
+}
+
+/** Returns a result with its breaks and explanations. */
+export function reportedOutcomeOf(result: Result, stored: StoredLines): ReportedOutcome {
+  const keys = readKeys(stored, KINDS_WITH_ID);
+  return {
+    ...result,
+    ...contentsOf(stored.lines, 'summary')[0]!,
+    breaks: breaksOf(keys),
+    tolerated: keys.flatMap(({ id, findings }) => findings.tolerated.map((each) => ({ ...each, id }))),
+    explanations: contentsOf(stored.lines, 'explanations').flat(),
+    contested: contentsOf(stored.lines, 'contested'),
+  };
+}

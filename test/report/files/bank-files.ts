@@ -1,0 +1,31 @@
+import { contestedRows } from '../../../src/data/outcome/outcome.js';
+import { type Result, storedChanges } from '../../../src/data/outcome/result.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { sealDocument } from '../../../src/protocol/seal/documents.js';
+import { sealedOutcome } from '../../../src/protocol/seal/sealed-outcome.js';
+import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import { jsonText } from '../../../src/report/files/formats.js';
+import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
+import { changesCsv } from '../../../src/report/files/table-csv.js';
+import type { FileContent } from '../../../src/system/output.js';
+
+export interface BankResult {
+  readonly manifest: Manifest;
+  readonly bank: string;
+  readonly sealed: SealedOutput;
+}
+
+/** Renders the files of an epoch straight from a bank's output, without a store. */
+export function bankFiles(
+  { manifest, bank, sealed }: BankResult,
+  { previous = null }: { previous?: Result | null } = {},
+) {
+  const { seal } = sealed;
+  const own = sealedOutcome(sealed, bank);
+  const outcome = { ...own, contested: contestedRows(own) };
+  return new Map<string, FileContent>([
+    ...outcomeFiles({ manifest, bank, seal, outcome }),
+    ['changes.csv', changesCsv(manifest.schema, storedChanges(previous, outcome), { isNeutral: false })],
+    ['seal.json', jsonText(sealDocument(manifest, seal))],
+  ]);
+}
