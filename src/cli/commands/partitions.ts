@@ -3,7 +3,7 @@ import { readConfig } from '../../node/service/config.js';
 import { partitionConfig, readPartitionedBank } from '../../node/setup/partitions.js';
 import { runEpoch } from '../../node/temporal/run-epoch.js';
 import { runWorker } from '../../node/temporal/run-worker.js';
-import type { TemporalOptions } from '../../node/temporal/sdk.js';
+import { forwardNativeLog, type TemporalOptions } from '../../node/temporal/sdk.js';
 import { openLogger } from '../node-logger.js';
 import { wholeNumber } from '../options.js';
 import { type JsonFlag, printJson, printLines, warn, withJsonFailure } from '../output.js';
@@ -56,6 +56,7 @@ const apiKey = (): string | undefined => process.env.TEMPORAL_API_KEY || undefin
 async function work(flags: TemporalOptions & JsonFlag): Promise<void> {
   const { folder } = readPartitionedBank(flags.folder);
   const logger = openLogger(readConfig(partitionConfig(folder, 0)).valid, flags.json ? 2 : 1);
+  await forwardNativeLog();
   await runWorker({ ...flags, apiKey: apiKey(), logger });
   if (flags.json) printJson({ done: true });
 }
