@@ -135,6 +135,7 @@ export class MatchingJob implements MainJob {
     this.#session = null;
     try {
       await periods?.close();
+      await session?.options.transport.stop();
     } finally {
       await session?.store.close();
     }

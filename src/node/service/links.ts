@@ -55,8 +55,8 @@ export class SessionLinks {
   }
 
   /**
-   * Returns the transport of one job. The links start with the first job that starts its transport. A frame for a
-   * job that is not running is dropped, as if its bank were restarting.
+   * Returns the transport of one job. The links start with the first job that starts its transport, and stop with
+   * the last. A frame for a job that is not running is dropped, as if its bank were restarting.
    */
   transportOf(channels: readonly Channel[]): Transport {
     const { manifest, monitor } = this.options;
@@ -70,8 +70,9 @@ export class SessionLinks {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
         this.#links.send(to, bytes);
       },
-      stop: () => {
+      stop: async () => {
         for (const channel of channels) this.#receivers.delete(channel);
+        if (this.#receivers.size === 0) await this.stop();
       },
     };
   }
