@@ -69,6 +69,7 @@ function expectMatchingSettings(settings: Settings, { schema, banks, spell }: Ne
 /** The rules of a consortium for bilateral matching. Many commands load them, so they import the stores only on use. */
 export const MATCHING_RULES: ConsortiumRules = {
   unit: 'period',
+  defaultProfile: 'shared',
   takesRecords: true,
   takesPartitions: false,
   needsRecords: () => true,

@@ -17,6 +17,7 @@ import type { ConsortiumRules } from '../service/consortium-rules.js';
  */
 export const LOG_RULES: ConsortiumRules = {
   unit: 'epoch',
+  defaultProfile: 'shared',
   takesRecords: false,
   takesPartitions: false,
   needsRecords: () => false,

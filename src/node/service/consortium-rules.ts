@@ -53,6 +53,8 @@ export interface ConsortiumRules {
   /** The word for the work that yields one result, such as `epoch`. */
   readonly unit: string;
   readonly succession: Succession;
+  /** The profile of a manifest that states none, if it is not that of its predecessor or `private`. */
+  readonly defaultProfile?: Profile;
   /** Whether a node can be given records. */
   readonly takesRecords: boolean;
   /** Whether the records can be split into partitions. */

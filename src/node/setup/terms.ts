@@ -4,7 +4,7 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
-import { isTable, NO_TABLE, type Schema } from '../../data/schema/schema.js';
+import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { ManifestProposal, ProposedBank } from '../../protocol/config/manifest-proposal.js';
 import {
@@ -75,7 +75,7 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
   const problem = labelProblem(name, 256);
   if (problem) usageError(`${spell('name')} ${problem}`);
   expectTolerance(banks.length, faults);
-  const profile = chosenProfile(settings.profile ?? (isTable(schema) ? undefined : 'shared'), predecessor);
+  const profile = chosenProfile(settings.profile ?? kindOf(schema).defaultProfile, predecessor);
   const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
   if (unprotected)
     usageError(
