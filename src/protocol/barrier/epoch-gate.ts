@@ -6,7 +6,8 @@
  * Byzantine Consensus Live", 2020): a bank joins the wish of f + 1 banks, and selects a run once 2f + 1 wish
  * for it or for a later one. Runs are times and not consecutive numbers, so a Byzantine bank could lead the
  * others through every millisecond between two honest wishes. A bank therefore joins only a run that f + 1
- * name exactly, and otherwise falls back to the current minute, which all clocks name alike.
+ * name exactly, and otherwise falls back to the current minute. A schedule with a shorter period would overtake
+ * that minute at once, so banks that fail to meet also round their own wishes down to the minute.
  *
  * Banks then begin the run together, with the f + 1 and 2f + 1 thresholds of Bracha's reliable broadcast
  * ("Asynchronous Byzantine Agreement Protocols", 1987).
@@ -20,6 +21,8 @@ import { type Instant, MAX_SKEW_MS, requestedRun, retryTime, StragglerTimeout, t
 const DEFAULT_OPRF_WAIT_MS = 900_000;
 /** The time for a run doubles whenever one runs out of it, up to this factor. */
 export const MAX_BACKOFF = 64;
+/** The time in Δ that a quorum's wishes are given to meet. Joining, selecting and hearing of it take 3Δ. */
+const MEETING_DELTAS = 4;
 
 /**
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
@@ -62,6 +65,10 @@ export class EpochGate {
   private ownWish = 0;
   /** The run that the bank has joined or wants as a retry. Others rely on it, so it never decreases. */
   private firmWish = 0;
+  /** The monotonic time since which a quorum has asked for runs without preparing a common one. */
+  private scatteredSince: number | null = null;
+  /** Whether the bank rounds its own wish down to the minute, which it then does for the rest of the epoch. */
+  private isRounding = false;
   private selectedAt: Instant | null = null;
   /** The time since which a quorum has been preparing the run. */
   private preparedSince: Instant | null = null;
@@ -133,6 +140,7 @@ export class EpochGate {
   advance(tick: BarrierTick, now: Instant, due: number, publish: () => void): void {
     const isHeld = this.#isHeld(now);
     if (this.begun) this.#withdrawIfStale(this.begun, now);
+    this.#watchForScatter(isHeld, now);
     if (tick.mayEnter) {
       if (!isHeld) this.#updateOwnWishes(tick, now, due);
       publish();
@@ -199,6 +207,24 @@ export class EpochGate {
     this.outbox.output({ type: 'withdraw', epoch: this.epoch, run: begun.run });
   }
 
+  /**
+   * Starts rounding when a quorum that could take part has failed to meet, as when clocks differ by more than the
+   * schedule's period. It ignores whether a run is named, because f banks could echo each bank's wish to it alone.
+   */
+  #watchForScatter(isHeld: boolean, now: Instant): void {
+    const { thresholds, delta } = this.options;
+    const isAsking = ({ wish, stage }: BarrierStatus): boolean =>
+      wish > (this.begun?.run ?? 0) && stage !== 'unavailable' && stage !== 'out-of-budget';
+    const isPrepared = this.preparedSince !== null && this.run !== this.begun?.run;
+    const isScattered =
+      !isHeld && !isPrepared && this.board.support(this.epoch, isAsking) >= thresholds.quorum;
+    if (!isScattered || this.isRounding) this.scatteredSince = null;
+    else if (this.ownWish > requestedRun(this.ownWish)) {
+      this.scatteredSince ??= now.elapsed;
+      if (now.elapsed - this.scatteredSince > MEETING_DELTAS * delta) this.isRounding = true;
+    }
+  }
+
   #updateOwnWishes({ isRequested }: BarrierTick, now: Instant, due: number): void {
     const { board, epoch, run, options } = this;
     const followed = board
@@ -207,6 +233,7 @@ export class EpochGate {
       .map((bank) => board.statuses.get(bank)!.wish)
       .map((wish) => (wish <= now.wall + MAX_SKEW_MS ? wish : requestedRun(now.wall)));
     this.ownWish = Math.max(due, isRequested ? requestedRun(now.wall) : 0, ...followed);
+    if (this.isRounding) this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
     // A bank that has withdrawn from the run cannot return to it, and the others may need it for a quorum.
     const isAbandoned =
       this.selectedAt !== null &&

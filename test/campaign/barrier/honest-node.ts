@@ -122,7 +122,9 @@ export class HonestNode implements SimNode {
       this.#write({ generation: 1, epoch: successor!.epoch, entry: undefined, records: null });
     const { generation, epoch, served, since, entry, records } = this.disk;
     const period = settings.periodMs;
-    const after = (time: number) => (period ? time - (time % period) + period : Number.POSITIVE_INFINITY);
+    const { phaseMs } = simulation.scenario;
+    const after = (time: number) =>
+      period ? time - ((time - phaseMs) % period) + period : Number.POSITIVE_INFINITY;
     this.options = {
       thresholds: simulation.thresholds,
       self: this.bank,

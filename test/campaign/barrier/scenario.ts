@@ -44,6 +44,8 @@ export interface BarrierScenario {
   /** The honest banks, which have the first indices. */
   readonly honest: readonly BankSettings[];
   readonly byzantine: readonly Strategy[];
+  /** The amount by which all schedules are shifted. A shifted one never falls on a whole minute. */
+  readonly phaseMs: number;
   /** The age limit of exports, or null. */
   readonly maxAgeMs: number | null;
   /** The time for which a quorum must offer records of one run for the epoch to be sealed. */
@@ -138,6 +140,7 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
       };
     }),
     unstable: drawInstability(healMs - 20 * DELTA, DELTA, random),
+    phaseMs: trigger === 'schedules' ? 0 : random.pick([0, 3000]),
   };
 }
 

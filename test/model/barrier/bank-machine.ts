@@ -117,8 +117,8 @@ export class BankMachine {
   readonly #restores: (() => void)[] = [];
   readonly #host: Host;
 
-  constructor(options: Partial<BarrierOptions>) {
-    this.#host = new Host({ gatherMs: 0, ...options });
+  constructor(options: Partial<BarrierOptions>, earlyMs: number) {
+    this.#host = new Host({ gatherMs: 0, ...options }, earlyMs);
     this.initial = this.#intern();
   }
 

@@ -8,6 +8,7 @@
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
 import { DAY, EPOCH, NOON, statusOf } from '../../protocol/barrier/driver.js';
 import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
@@ -24,6 +25,8 @@ export interface BarrierBounds {
   readonly crashes: number;
   /** Whether the Byzantine bank also names a run of its own, which makes honest banks fall back to a further one. */
   readonly inventsRun: boolean;
+  /** The time by which the schedule precedes noon. Only a time within a minute is changed by rounding. */
+  readonly earlyMs: number;
 }
 
 const CALM: BarrierBounds = {
@@ -33,6 +36,7 @@ const CALM: BarrierBounds = {
   placements: 0,
   crashes: 0,
   inventsRun: false,
+  earlyMs: 0,
 };
 export const ONE_RUN: BarrierBounds = { ...CALM, crashes: 1, inventsRun: true };
 export const HANDSHAKE: BarrierBounds = { ...CALM, days: [-1, -1, -1], successors: 2, placements: 3 };
@@ -43,6 +47,7 @@ export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
   'one clock behind, a crash': { ...CALM, days: [-1, 0, 0], crashes: 1 },
   'one clock a day ahead': { ...CALM, days: [0, 0, 1] },
   'one clock jumps a day': { ...CALM, jumps: 1 },
+  'wishes are rounded to the minute': { ...CALM, jumps: 1, earlyMs: 30_000 },
   'two successors, a crash': { ...HANDSHAKE, placements: 4, crashes: 1 },
   'a successor races the epoch': { ...CALM, successors: 1, placements: 3, inventsRun: true },
 };
@@ -136,7 +141,7 @@ class Search {
     private readonly bounds: BarrierBounds,
     options: Partial<BarrierOptions>,
   ) {
-    this.machine = new BankMachine({ verify, ...options });
+    this.machine = new BankMachine({ verify, ...options }, bounds.earlyMs);
   }
 
   get initial(): World {
@@ -190,8 +195,10 @@ class Search {
     const has = (prefix: string) =>
       banks.some(({ facts }) => [...facts].some((fact) => fact.startsWith(prefix)));
     const states = banks.map(({ state }) => state);
-    const run = NOON + LAST_DAY * DAY;
-    const isFresh = ({ offered, stored }: BankState) => offered === run && stored?.day === LAST_DAY;
+    const run = NOON + LAST_DAY * DAY - this.bounds.earlyMs;
+    const runs = this.bounds.earlyMs > 0 ? [run, requestedRun(run)] : [run];
+    const isFresh = ({ offered, stored }: BankState, first: BankState) =>
+      runs.includes(offered) && offered === first.offered && stored?.day === LAST_DAY;
     if (!has('signed/') && !this.#settles(states, 0, isFresh))
       return 'termination: the banks begin no common run';
     const isOpen = this.bounds.successors > 0 && !has('go/') && !has('signed/2');
@@ -200,13 +207,18 @@ class Search {
     return null;
   }
 
-  #settles(start: readonly BankState[], successor: number, isDone: (state: BankState) => boolean): boolean {
+  #settles(
+    start: readonly BankState[],
+    successor: number,
+    isDone: (state: BankState, first: BankState) => boolean,
+  ): boolean {
     const key = `${successor}/${start.map(({ id }) => id)}`;
     if (this.#live.has(key)) return true;
     let states = start
       .map((state) => this.#apply(state, { type: 'place', successor }).next)
       .map((state) => this.#apply(state, { type: 'day', day: LAST_DAY }).next);
-    for (let round = 0; round < 8 && !states.every(isDone); round++) {
+    const areDone = () => states.every((state) => isDone(state, states[0]!));
+    for (let round = 0; round < 8 && !areDone(); round++) {
       const before = states;
       states = before.map((state, i) => {
         const statuses = [before[(i + 1) % 3]!.status, before[(i + 2) % 3]!.status, null];
@@ -214,7 +226,7 @@ class Search {
       });
     }
     this.#live.add(key);
-    return states.every(isDone);
+    return areDone();
   }
 
   /** Returns the distinct results of a tick, over everything that the bank may see. */

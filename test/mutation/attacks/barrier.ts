@@ -2,7 +2,7 @@
 
 import { MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { requestedRun } from '../../../src/protocol/barrier/time.js';
+import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
 import { runBarrier } from '../../campaign/barrier/run.js';
 import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
@@ -158,7 +158,46 @@ const HANDSHAKE: Attacks = {
   },
 };
 
+/** Returns a bank whose schedule is every ten seconds from five seconds past noon, so never on a whole minute. */
+const hurried = (): Driver =>
+  new Driver({ schedule: new Schedule((time) => time - ((time - 5000) % 10_000) + 10_000, NOON) });
+
+/**
+ * Returns whether three such banks begin one run in time, although their clocks are 11 seconds apart.
+ * @param fourth returns the status that the fourth bank shows to a bank with this one
+ */
+function meetWithin(limitMs: number, fourth: (status: BarrierStatus) => BarrierStatus | null): boolean {
+  const banks = [hurried(), hurried(), hurried()];
+  for (let elapsed = 0; elapsed <= limitMs; elapsed += DELTA) {
+    const statuses = banks.map(({ status }) => status);
+    for (const [i, bank] of banks.entries()) {
+      const peers = statuses.filter((_, peer) => peer !== i);
+      bank.at(NOON + 5000 + elapsed + 11_000 * i).hear([...peers, fourth(bank.status)]);
+    }
+    const runs = banks.map((bank) => bank.emitted('begin')[0]?.run);
+    if (runs.every((run) => run !== undefined && run === runs[0])) return true;
+  }
+  return false;
+}
+
 const BARRIER: Attacks = {
+  'the clocks differ by more than the period, and one bank is down': () =>
+    violation(!meetWithin(12 * DELTA, () => null), 'termination: the banks never meet'),
+
+  'the clocks differ by more than the period, and one bank echoes every wish': () =>
+    violation(
+      !meetWithin(60_000 + 12 * DELTA, ({ wish }) => waiting(wish)),
+      'termination: the banks never meet',
+    ),
+
+  'a bank waits for a quorum that could take part': () =>
+    [null, idle, statusOf({ wish: NOON, stage: 'unavailable' })].flatMap((third) => {
+      const bank = hurried();
+      for (let second = 5; second <= 25; second++)
+        bank.at(NOON + 1000 * second).hear([waiting(NOON + 7), third, null]);
+      return violation(bank.status.wish !== NOON + 25_000, 'freshness: the bank gives up its scheduled time');
+    }),
+
   'one bank asks for a run, or claims a later epoch'() {
     const bank = new Driver();
     for (const lie of [waiting(), go(), statusOf({ epoch: 9, wish: NOON, served: NOON })])

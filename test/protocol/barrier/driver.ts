@@ -48,7 +48,11 @@ export class Driver {
   saved: Uint8Array | undefined;
   #linked: number[] = [];
 
-  constructor(private readonly options: Partial<BarrierOptions> = {}) {
+  /** @param earlyMs the time by which the daily schedule precedes noon */
+  constructor(
+    private readonly options: Partial<BarrierOptions> = {},
+    private readonly earlyMs = 0,
+  ) {
     this.restart();
   }
 
@@ -57,7 +61,8 @@ export class Driver {
   }
 
   restart(): this {
-    const nextNoon = (time: number) => NOON + DAY * (Math.floor((time - NOON) / DAY) + 1);
+    const first = NOON - this.earlyMs;
+    const daily = (time: number) => first + DAY * (Math.floor((time - first) / DAY) + 1);
     this.barrier = new StartBarrier({
       thresholds: { size: 4, faults: 1, quorum: 3 },
       self: 0,
@@ -67,7 +72,7 @@ export class Driver {
       lingerMs: 20 * DELTA,
       pollMs: 200,
       follow: [],
-      schedule: new Schedule(nextNoon, NOON - DAY / 2),
+      schedule: new Schedule(daily, NOON - DAY / 2),
       served: 0,
       verify: verifySignature,
       saved: this.saved,

@@ -18,6 +18,10 @@ describe('the start barrier and the reconfiguration handshake', () => {
       expect(runBarrier(drawBarrierScenario(seed)).violations, `seed ${seed}`).toEqual([]);
   });
 
+  it('keep them when the clocks are several periods apart and a bank is silent', () => {
+    expect(runBarrier(drawBarrierScenario(900279)).violations).toEqual([]);
+  });
+
   it('lets a bank that is late begin the run that the others have sealed', () => {
     const past = statusOf({ epoch: EPOCH + 1, served: NOON });
     expect(new Driver().hear([past, past, null]).emitted('begin')).toEqual([
