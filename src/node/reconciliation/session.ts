@@ -5,7 +5,7 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
-import type { BarrierInput, BarrierOutput, BarrierTick } from '../../protocol/barrier/effects.js';
+import type { BarrierInput, BarrierOutput, BarrierTick, Stall } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -27,6 +27,7 @@ import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochRun, RecordsFile, throwDamagedState } from './records-file.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
+import { describeStall } from './stall-text.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
 /** The errors of `reconcile` that say only that the epoch goes on in another way. */
@@ -159,6 +160,12 @@ export class Session {
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
+  }
+
+  /** The description of an epoch that is due and has not begun, or null. */
+  get stall(): string | null {
+    const stall = this.barrier.stall(now());
+    return stall && this.#describe(stall);
   }
 
   /** Passes an event to the barrier, which acts on it at the next tick. */
@@ -335,6 +342,12 @@ export class Session {
     if (output.type === 'refused') this.onOutput(output);
     else if (output.type === 'passed-over')
       log.alert('error', 'successor passed over', { epoch: output.epoch });
+    else if (output.type === 'stalled')
+      log.alert('warn', 'epoch not begun', {
+        epoch: output.epoch,
+        waitedMs: Math.round(output.waitedMs),
+        reason: this.#describe(output),
+      });
     else if (output.type === 'served') {
       results.progress.served = output.run;
       results.progress.since = output.since ?? results.progress.since;
@@ -503,6 +516,10 @@ export class Session {
       this.reader.abort('its epoch is sealed');
     }
     this.step({ type: 'sealed', next, run });
+  }
+
+  #describe(stall: Stall): string {
+    return describeStall(stall, (bank) => this.#name(bank));
   }
 
   #name(bank: number): string {

@@ -2,7 +2,7 @@
 
 import { type Codec, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
 import type { ReconfigurationSignature } from '../reconfiguration/reconfiguration.js';
-import type { Thresholds } from './status.js';
+import type { BarrierStatus, Thresholds } from './status.js';
 import type { Schedule } from './time.js';
 
 /** The arguments of the `StartBarrier` constructor. Durations are in milliseconds. */
@@ -95,6 +95,8 @@ export type BarrierOutput =
   | { readonly type: 'begin'; readonly epoch: number; readonly run: number; readonly isLate: boolean }
   /** The records of this run are stale: the bank must not offer them for any further draft. */
   | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
+  /** Warn the operator. The output is repeated every minute while the stall lasts. */
+  | ({ readonly type: 'stalled' } & Stall)
   /** Ask the other banks for the seals that this one has missed. */
   | { readonly type: 'catch-up' }
   /** Keep these for the next start: the last sealed run, and the `since` of the schedule if it has moved. */
@@ -117,6 +119,24 @@ export type BarrierOutput =
   /** All banks have arrived under this manifest, so the links under the previous one can be closed. */
   | { readonly type: 'stop-forwarding' }
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
+
+/** An epoch that is due, and that this bank has not begun or has withdrawn from. */
+export interface Stall {
+  readonly epoch: number;
+  readonly waitedMs: number;
+  /** All banks of the manifest, including this one. */
+  readonly banks: readonly StalledBank[];
+}
+
+/** A bank as this one sees it during a stall. Its status and its clock are its own claims. */
+export interface StalledBank {
+  /** Whether it is this bank, or its link is up. */
+  readonly isPresent: boolean;
+  /** The last status that it announced, or null. */
+  readonly status: BarrierStatus | null;
+  /** The lead of its clock less the delay of that status, or null if it is this bank or has no status. */
+  readonly clockOffsetMs: number | null;
+}
 
 /** A run that the bank has begun, so that it may have committed to its records. Times are by the wall clock. */
 export interface BegunRun {

@@ -17,9 +17,11 @@ import {
   type BarrierOutput,
   type BarrierTick,
   barrierEntryCodec,
+  type Stall,
 } from './effects.js';
 import { EpochGate } from './epoch-gate.js';
 import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
+import { StallDetector } from './stall.js';
 import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
 import type { Instant } from './time.js';
 
@@ -45,11 +47,13 @@ export class StartBarrier {
   readonly board: StatusBoard;
   private readonly outbox = new Outbox<BarrierOutput>();
   private readonly forwarder = new ReconfigurationForwarder();
+  private readonly stalls: StallDetector;
   private readonly saved: BarrierEntry | null;
   private gate!: EpochGate;
   private handshake: ReconfigurationHandshake | null = null;
   private served: number;
   private persisted: BarrierEntry | null = null;
+  /** The last status that was sent, encoded without its time. */
   private announced: Uint8Array | null = null;
   private repeatAt = 0;
   private catchUpAt: number | null = null;
@@ -59,6 +63,7 @@ export class StartBarrier {
   /** @throws an encoding error if `saved` is damaged */
   constructor(private readonly options: BarrierOptions) {
     this.board = new StatusBoard(options.thresholds);
+    this.stalls = new StallDetector(options, this.board);
     this.saved = options.saved ? decode(barrierEntryCodec, options.saved) : null;
     this.served = options.served;
     this.#enter(options.firstEpoch);
@@ -95,6 +100,11 @@ export class StartBarrier {
     return this.gate.awaited();
   }
 
+  /** Returns the state of all banks if the epoch has been due for too long without beginning, or else null. */
+  stall(now: Instant): Stall | null {
+    return this.stalls.current(now);
+  }
+
   /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
   isNeeded(now: Instant): boolean {
     if (this.gate.stage === 'go') return true;
@@ -115,7 +125,7 @@ export class StartBarrier {
         this.#onTick(input, now);
         break;
       case 'message':
-        this.#onMessage(input.from, input.bytes);
+        this.#onMessage(input.from, input.bytes, now);
         break;
       case 'resend':
         this.repeatAt = 0;
@@ -156,10 +166,12 @@ export class StartBarrier {
     return outbox.take();
   }
 
-  #onMessage(from: number, bytes: Uint8Array): void {
+  #onMessage(from: number, bytes: Uint8Array, now: Instant): void {
     const status = decodeBarrierStatus(bytes);
-    if (status) this.board.statuses.set(from, status);
-    else this.outbox.output({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
+    if (status) {
+      this.board.statuses.set(from, status);
+      this.stalls.onClock(from, status.sentAt, now);
+    } else this.outbox.output({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
   }
 
   #onTick(tick: BarrierTick, now: Instant): void {
@@ -177,7 +189,11 @@ export class StartBarrier {
     this.handshake?.advance(board, outbox, now.elapsed);
     this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);
     this.#persist();
-    this.#announce(tick.linked, now.elapsed);
+    this.#announce(tick.linked, now);
+    // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for one.
+    const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
+    if (isDue && !gate.isUnderWay) this.stalls.onWaiting(gate.epoch, outbox, now);
+    else this.stalls.clear();
   }
 
   /**
@@ -216,6 +232,7 @@ export class StartBarrier {
     if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
     if (run > 0) this.served = run;
     this.outbox.output({ type: 'served', run: this.served, since });
+    this.stalls.clear();
     this.#enter(next);
   }
 
@@ -238,11 +255,12 @@ export class StartBarrier {
   }
 
   /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
-  #announce(linked: readonly number[], now: number): void {
-    const bytes = encodeBarrierStatus(this.status);
-    if (this.announced && equalBytes(bytes, this.announced) && now < this.repeatAt) return;
-    this.announced = bytes;
-    this.repeatAt = now + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
+  #announce(linked: readonly number[], now: Instant): void {
+    const undated = encodeBarrierStatus(this.status, 0);
+    if (this.announced && equalBytes(undated, this.announced) && now.elapsed < this.repeatAt) return;
+    this.announced = undated;
+    this.repeatAt = now.elapsed + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
+    const bytes = encodeBarrierStatus(this.status, now.wall);
     for (const to of linked) this.outbox.send(to, bytes);
   }
 }

@@ -62,7 +62,13 @@ export interface BarrierStatus {
   readonly consent: ReconfigurationConsent | null;
 }
 
-const codec = struct<BarrierStatus>({
+/** A status as it is sent. */
+interface StatusMessage extends BarrierStatus {
+  /** The sender's wall clock. It is only shown to operators. */
+  readonly sentAt: number;
+}
+
+const codec = struct<StatusMessage>({
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
@@ -75,12 +81,14 @@ const codec = struct<BarrierStatus>({
       done: bool,
     }),
   ),
+  sentAt: varint,
 });
 
 /** Encodes a status as a message for the channel `start-barrier`. */
-export const encodeBarrierStatus = (status: BarrierStatus): Uint8Array => encode(codec, status);
+export const encodeBarrierStatus = (status: BarrierStatus, wall: number): Uint8Array =>
+  encode(codec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
 /** Decodes a status. Returns null if it is malformed. */
-export const decodeBarrierStatus = (bytes: Uint8Array): BarrierStatus | null =>
+export const decodeBarrierStatus = (bytes: Uint8Array): StatusMessage | null =>
   unlessRefused(() => decode(codec, bytes));
 
 /** The sizes from which the thresholds follow. A manifest has them. */

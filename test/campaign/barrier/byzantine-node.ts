@@ -46,7 +46,7 @@ export class ByzantineNode implements SimNode {
     const isGarbage = this.strategy === 'forge' && random.chance(0.2);
     const bytes = isGarbage
       ? Uint8Array.of(random.pick([0, 1, FORWARDED]), 0xff, random.int(256))
-      : joinBytes([Uint8Array.of(target.disk.generation), encodeBarrierStatus(this.#statusFor(target))]);
+      : joinBytes([Uint8Array.of(target.disk.generation), encodeBarrierStatus(this.#statusFor(target), FAR)]);
     return { to: target.bank, bytes };
   }
 

@@ -16,6 +16,8 @@ export const POLL_MS = 2000;
 const OPRF_WAIT_MS = 30_000;
 /** The interval at which an export is rewritten. */
 const EXPORT_MS = 15_000;
+/** The longest time for which a bank may wait for an epoch without a warning. */
+const MAX_SILENCE_MS = 60_000;
 
 /** The first byte of a frame: a status under the first or the second manifest, or a forwarded reconfiguration. */
 export const FORWARDED = 2;
@@ -53,9 +55,13 @@ export class HonestNode implements SimNode {
   readonly #backups: { readonly at: number; readonly disk: Disk }[] = [];
   #read: Records | null = null;
   #reading: { readonly epoch: number; readonly run: number; readonly since: number } | null = null;
+  /** Whether the bank has begun a run and not withdrawn from it. */
+  #isInRun = false;
   #consented = 0;
   #linked = '';
   #writes = 0;
+  /** The time since which the bank has asked for an epoch without offering records or warning. */
+  #silentSince: number | null = null;
   /** The runs that this process has been in during its epoch. */
   #runs = new Set<number>();
   #send: NodeEffects['send'][number][] = [];
@@ -150,6 +156,8 @@ export class HonestNode implements SimNode {
   }
 
   #forgetEpoch(): void {
+    this.#silentSince = null;
+    this.#isInRun = false;
     this.hasBegun = false;
     this.offer = null;
     this.#read = null;
@@ -209,8 +217,20 @@ export class HonestNode implements SimNode {
     for (const { to, bytes } of send) this.#send.push({ to, bytes: joinBytes([tag, bytes]) });
     this.#timers.push(...timers);
     for (const each of output) if (barrier.epoch === epoch || !('epoch' in each)) this.#perform(each);
+    this.#checkSilence();
     if (this.disk.hasReconfiguration && this.disk.generation === 0 && barrier.mayLeave(now)) this.#open();
     return this.#effects();
+  }
+
+  #checkSilence(): void {
+    const { simulation, bank } = this;
+    const { epoch, wish } = this.barrier.status;
+    const isWaiting = (wish > 0 || simulation.isRequested(bank, epoch)) && !this.#isInRun;
+    this.#silentSince = isWaiting ? (this.#silentSince ?? simulation.now) : null;
+    simulation.checker.require(
+      this.#silentSince === null || simulation.now - this.#silentSince <= MAX_SILENCE_MS,
+      () => `silence: bank ${bank} waits for epoch ${epoch} without a warning`,
+    );
   }
 
   #crashAfterWrite(hasWritten: boolean): NodeEffects | null {
@@ -253,13 +273,23 @@ export class HonestNode implements SimNode {
         );
         const backoff = 2 ** Math.min(6, this.#runs.size);
         this.hasBegun = true;
+        this.#isInRun = true;
         this.offer = mayCommit && records ? { records, beganAt: simulation.now, backoff } : null;
         if (this.offer) simulation.checkOffer(this, this.offer, 0);
         break;
       }
       case 'withdraw':
         facts.add('a withdrawal');
+        this.#isInRun = false;
         this.offer = null;
+        break;
+      case 'stalled':
+        facts.add('a reported stall');
+        checker.require(
+          !this.#isInRun,
+          () => `false alarm: bank ${bank} warns of an epoch that it has begun`,
+        );
+        this.#silentSince = null;
         break;
       case 'catch-up':
         facts.add('a catch-up');

@@ -27,6 +27,7 @@ export const MIN_COVERAGE = {
   'a withdrawal': 0.15,
   'a move to a later run': 0.15,
   'a catch-up': 0.15,
+  'a reported stall': 0.15,
   'a reconfiguration': 0.15,
   'a forwarded reconfiguration': 0.03,
 };

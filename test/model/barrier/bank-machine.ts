@@ -49,6 +49,7 @@ const IGNORED = new Set([
   'repeatAt',
   'catchUpAt',
   'forwarder',
+  'stalls',
   'invalid',
   'options',
   'saved',
@@ -129,7 +130,7 @@ export class BankMachine {
   apply(state: BankState, event: Event): Transition {
     this.#restores[state.id]!();
     this.#host.apply(event);
-    return { next: this.#intern(), outputs: this.#host.outputs };
+    return { next: this.#intern(), outputs: this.#host.outputs.filter(({ type }) => type !== 'stalled') };
   }
 
   #intern(): BankState {

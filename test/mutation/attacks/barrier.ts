@@ -404,6 +404,24 @@ const BARRIER: Attacks = {
       'validity: the bank asks for that run',
     ),
 
+  'an epoch is due at a bank that may not enter it': () =>
+    [
+      { bank: new Driver().at(NOON), peer: idle, isRequested: false },
+      { bank: new Driver(), peer: idle, isRequested: true },
+      { bank: new Driver(), peer: waiting(), isRequested: false },
+    ].flatMap(({ bank, peer, isRequested }) => {
+      for (let second = 0; second < 120; second++)
+        bank.at(bank.time + 1000).hear([peer, peer, null], { mayEnter: false, isRequested });
+      const times = bank.emitted('stalled').map(({ waitedMs }) => waitedMs / 1000);
+      return violation(times.join() !== '42,102', `silence: the bank warns after [${times}] seconds`);
+    }),
+
+  'one bank pretends that an epoch is due'() {
+    const bank = new Driver().hear([idle, idle, go()]);
+    bank.at(bank.time + HOUR).tick();
+    return violation(bank.emitted('stalled').length > 0, 'false alarm: one bank makes another unready');
+  },
+
   'a status is lost'() {
     const bank = new Driver().hear([idle, idle, idle]);
     for (let i = 0; i < 70; i++) bank.at(bank.time + 1000).tick();

@@ -320,7 +320,7 @@ describe('entering an epoch under the private profile', () => {
       at.now = now;
       for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries()) {
         const status = { epoch: session.epoch, wish: at.due, stage, run: at.due, served: 0, consent: null };
-        session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status) });
+        session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status, now) });
       }
       for (let turn = 0; turn < 3; turn++) {
         await session.tick(connected as unknown as ConnectedBank, true);

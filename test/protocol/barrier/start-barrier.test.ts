@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { scheduledTimeOf } from '../../../src/protocol/signing/run.js';
@@ -38,6 +39,26 @@ describe('the start barrier and the reconfiguration handshake', () => {
   });
 });
 
+describe('a stall', () => {
+  it("names each bank's wish, stage and clock offset, until the epoch is sealed", () => {
+    const bank = new Driver().at(NOON);
+    const unavailable = statusOf({ stage: 'unavailable' });
+    const absurd = statusOf({ epoch: 0, wish: Number.MAX_SAFE_INTEGER });
+    bank.step({ type: 'message', from: 1, bytes: encodeBarrierStatus(unavailable, NOON + 11_000) });
+    bank.step({ type: 'message', from: 2, bytes: encodeBarrierStatus(absurd, NOON - 3000) });
+    bank.tick({ linked: [1, 2] });
+    const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
+    expect(describeStall(bank.barrier.stall(later)!, (index) => 'abcd'[index]!)).toBe(
+      'epoch 1 is due and has not begun: a (wish 2030-01-01T12:00:00.000Z, stage waiting), ' +
+        'b (wish none, stage unavailable, clock offset +11 s), ' +
+        'c (in epoch 0, wish 9007199254740991, stage waiting, clock offset -3 s), d (not linked, no status)',
+    );
+    const corrected = { ...later, wall: later.wall + 11_000 };
+    expect(bank.barrier.stall(corrected)!.banks[1]!.clockOffsetMs).toBe(0);
+    expect(bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON }).barrier.stall(later)).toBeNull();
+  });
+});
+
 describe('a run number', () => {
   it('is the same for all requests of one minute', () => {
     const runs = [0, 59_999, 60_000].map((after) => requestedRun(NOON + after) - NOON);
@@ -57,8 +78,8 @@ describe('a run number', () => {
 describe('a status', () => {
   it('is refused if it is truncated or has trailing bytes', () => {
     const status = statusOf({ run: NOON, stage: 'go' });
-    const bytes = encodeBarrierStatus(status);
-    expect(decodeBarrierStatus(bytes)).toEqual(status);
+    const bytes = encodeBarrierStatus(status, NOON);
+    expect(decodeBarrierStatus(bytes)).toEqual({ ...status, sentAt: NOON });
     for (let length = 0; length < bytes.length; length++)
       expect(decodeBarrierStatus(bytes.subarray(0, length))).toBeNull();
     const longer = Uint8Array.of(...bytes, 0);

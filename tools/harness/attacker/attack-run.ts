@@ -173,7 +173,8 @@ export class AttackRun {
       consent: null,
     } as const;
     barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
-    if (this.#announced !== `${epoch} ${run}`) this.#broadcast('start-barrier', encodeBarrierStatus(status));
+    if (this.#announced !== `${epoch} ${run}`)
+      this.#broadcast('start-barrier', encodeBarrierStatus(status, Date.now()));
     this.#announced = `${epoch} ${run}`;
     const going = barrier.support(epoch, (each) => each.stage === 'go' && each.run === run);
     if (!round || round.startedAt !== undefined || going <= 2 * this.#manifest.faults) return;
