@@ -1,12 +1,20 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import { isMarkedDamaged, openBaseStore } from '../../src/node/storage/base-store.js';
+import { expectBaseStore, isMarkedDamaged, openBaseStore } from '../../src/node/storage/base-store.js';
 import { build, ROOT } from '../cli/built.js';
 import { PRIVATE, range, SHARED, Table, transfer } from '../data/base/base-fixture.js';
 import { CHANGE_RECORD, damageBases, FIRST_BLOCK } from './storage/damage-bases.js';
@@ -66,7 +74,30 @@ describe('bases on disk', () => {
     openBaseStore(path, SHARED).close();
     expect(() => openBaseStore(path, PRIVATE)).toThrow(failure('LOG_FOREIGN'));
     writeFileSync(`${path}.txt`, 'x'.repeat(5000));
-    expect(() => openBaseStore(`${path}.txt`, SHARED)).toThrow('not a database');
+    expect(() => openBaseStore(`${path}.txt`, SHARED, { readOnly: true })).toThrow('not a database');
+  });
+
+  it.each<[string, (path: string) => void]>([
+    ['cut in half', (path) => truncateSync(path, statSync(path).size / 2)],
+    ['cut within its header', (path) => truncateSync(path, 50)],
+    ['cut to nothing', (path) => truncateSync(path, 0)],
+    ['overwritten', (path) => writeFileSync(path, 'x'.repeat(5000))],
+  ])('start empty if their file is %s, with or without a check before', (name, damage) => {
+    const whole = join(folder, name);
+    const writer = openBaseStore(whole, SHARED);
+    new Table(writer.empty).apply(FIRST);
+    writer.close();
+    for (const isChecked of [false, true]) {
+      const path = `${whole} ${isChecked}`;
+      copyFileSync(whole, path);
+      damage(path);
+      const hasBytes = statSync(path).size > 0;
+      if (isChecked) expectBaseStore(path, SHARED);
+      const reopened = openBaseStore(path, SHARED);
+      expect(reopened.latest).toBe(reopened.empty);
+      expect([isMarkedDamaged(path), existsSync(`${path}.damaged-1`)]).toEqual([false, hasBytes]);
+      reopened.close();
+    }
   });
 
   it.each([

@@ -77,6 +77,8 @@ export class Session {
   #base: Base | null = null;
   /** Whether the bank lacked that base when it was last asked. */
   #lacksBase = false;
+  /** The problem and its remedy, if the other banks have failed to supply that base. */
+  #baseProblem: string | null = null;
   /** The run that the bank is to begin as soon as it has its base. */
   #toBegin: BeginOutput | null = null;
   /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
@@ -156,7 +158,7 @@ export class Session {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
     if (this.#lacksBase && !this.barrier.isCatchingUp)
-      return 'it is fetching the sealed table from the other banks';
+      return this.#baseProblem ?? 'it is fetching the sealed table from the other banks';
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
@@ -196,6 +198,7 @@ export class Session {
     monitor.output(event);
     if (event.type === 'sealed') this.#onSealed(event);
     else if (event.type === 'agreed') this.step({ type: 'agreed', epoch: event.epoch });
+    else if (event.type === 'base-unavailable') this.#reportUnavailableBase(event.lacking);
     else if (event.type === 'base-fetched') {
       log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
       this.dependencies.wake();
@@ -284,6 +287,22 @@ export class Session {
     if (!base) return;
     this.#base = base;
     this.reader.rebase(base);
+  }
+
+  #reportUnavailableBase(lacking: readonly number[]): void {
+    // The bank also fetches the table of an epoch that is not sealed yet, to which the remedy does not apply.
+    if (!this.#lacksBase) return;
+    const { epoch } = this;
+    const { config, log } = this.dependencies;
+    const silent = this.consortium.manifest.banks
+      .filter(({ id }, bank) => id !== config.bank && !lacking.includes(bank))
+      .map(({ id }) => id);
+    const remedy = `sign a new manifest from epoch ${epoch}, for example with \`concordat rotate\`, which rebuilds the table from the banks' records`;
+    this.#baseProblem =
+      silent.length === 0
+        ? `no bank has the sealed table: ${remedy}`
+        : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
+    log.alert('error', 'sealed table unavailable', { epoch, reason: this.#baseProblem });
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
@@ -507,6 +526,7 @@ export class Session {
       this.oprf?.onEpochSealed();
       if (this.#stored && this.#stored.epoch < next) this.#stored = null;
       this.#base = null;
+      this.#baseProblem = null;
       this.#toBegin = null;
       this.#read = null;
       this.#begun = null;

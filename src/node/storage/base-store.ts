@@ -6,7 +6,7 @@
  * process that finds damage marks the store, and the next one to open it for writing starts an empty one.
  */
 
-import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -60,13 +60,17 @@ const damageMarkOf = (path: string): string => `${path}-damaged`;
 export const isMarkedDamaged = (path: string): boolean =>
   path !== TEMPORARY && existsSync(damageMarkOf(path));
 
-/** Marks a store as damaged, and throws. The error is no `ConcordatError`, which a bank would blame on a peer. */
-function throwDamaged(path: string, cause?: unknown): never {
+function markDamaged(path: string): void {
   try {
     if (path !== TEMPORARY) createPrivately(damageMarkOf(path));
   } catch {
     // A reader may not be allowed to write there. The error still says what is wrong.
   }
+}
+
+/** Marks a store as damaged, and throws. The error is no `ConcordatError`, which a bank would blame on a peer. */
+function throwDamaged(path: string, cause?: unknown): never {
+  markDamaged(path);
   throw new Error(`The store of bases ${path} is damaged.`, { cause });
 }
 
@@ -111,7 +115,7 @@ function pagesIn(database: Database, path: string): PageStore {
     },
     put: (space, key, bytes) => put.run(space, key, checksumOf(space, key, bytes), bytes),
     delete: (space, key) => remove.run(space, key),
-    keys: (space) => keys.all(space, space).map(({ value }) => value as number),
+    keys: (space) => watched(() => keys.all(space, space)).map(({ value }) => value as number),
     clear: (space) => clear.run(space, space),
     lookUp: (name) => (watched(() => lookUp.get(name))?.value as number | undefined) ?? null,
     setName: (name, number) => (number === null ? removeName.run(name) : setName.run(name, number)),
@@ -150,12 +154,18 @@ function prepareFile(database: Database, { schema, oprf }: WireRecordFormat, rea
 }
 
 /**
- * Checks that SQLite is there and that the file, if it exists, holds bases of this format.
+ * Checks that SQLite is there and that the file holds bases of this format. A file that is missing, empty or
+ * damaged passes, because the node replaces it.
  * @throws as {@link openBaseStore} does
  */
 export function expectBaseStore(path: string, format: WireRecordFormat): void {
-  if (existsSync(path) && !isMarkedDamaged(path)) openBaseStore(path, format, { readOnly: true }).close();
-  else loadSqlite();
+  loadSqlite();
+  if (!existsSync(path) || statSync(path).size === 0) return;
+  try {
+    openFile(path, format, true).close();
+  } catch (error) {
+    if (!isMarkedDamaged(path)) throw error;
+  }
 }
 
 /** Deletes a file of bases that no process writes, with the files beside it. */
@@ -175,6 +185,7 @@ export const TEMPORARY = '';
  *
  * Every page is checked when it is read. A read that finds damage throws, and marks the file. Opening it for writing
  * again then renames it to `NAME.damaged-N` and starts an empty store, into which a new `Bank` fetches its base.
+ * A file that is too damaged to be opened for writing is replaced in the same way.
  *
  * @throws `LogError` `LOG_FOREIGN` or `LOG_FAILED`, or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * thrown as SQLite's own errors.
@@ -197,6 +208,16 @@ export function openBaseStore(
   format: WireRecordFormat,
   { readOnly = false }: { readonly readOnly?: boolean } = {},
 ): StoredBases {
+  try {
+    return openFile(path, format, readOnly);
+  } catch (error) {
+    if (readOnly || !isMarkedDamaged(path)) throw error;
+    return openFile(path, format, readOnly);
+  }
+}
+
+/** Opens a file of bases, and marks it if it turns out to be damaged. A writer first sets a marked file aside. */
+function openFile(path: string, format: WireRecordFormat, readOnly: boolean): StoredBases {
   const { DatabaseSync } = loadSqlite();
   let database: Database | null = null;
   const close = (): void => {
@@ -223,6 +244,7 @@ export function openBaseStore(
     return Object.assign(new PagedBaseStore(format, pagesIn(database, path)), { close });
   } catch (error) {
     close();
+    if (isDamage(error)) markDamaged(path);
     if (error instanceof ConcordatError) throw error;
     const detail = { code: 'LOG_FAILED', path, operation: 'open', cause: systemCode(error) } as const;
     return throwLogError(detail, `open failed (${(error as Error).message})`, error);

@@ -261,12 +261,15 @@ export class BaseFetcher {
    */
   #endRound(): void {
     const { manifest, outbox } = this.context;
-    const lacking = [...this.#failed.values()].filter((lacksBase) => lacksBase).length;
+    const lacking = [...manifest.banks.keys()].filter((bank) => this.#failed.get(bank));
     const wanted = this.#wanted!;
-    if (lacking > manifest.faults && !equalBytes(wanted.root, this.#descent!.target.root)) {
+    if (lacking.length > manifest.faults && !equalBytes(wanted.root, this.#descent!.target.root)) {
       this.#begin(wanted);
       return;
     }
+    // One round may fail only because the links are not up yet.
+    if (this.#failedRounds > 0)
+      outbox.output({ type: 'base-unavailable', base: this.#descent!.target, lacking });
     this.#failed.clear();
     this.#isPaused = true;
     const doublings = Math.min(this.#failedRounds++, MAX_DOUBLINGS);

@@ -242,6 +242,11 @@ export type Output =
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
   /** A base that this bank lacked has arrived from other banks and is stored. */
   | { readonly type: 'base-fetched'; readonly base: BaseSummary }
+  /**
+   * Every other bank has been asked for this base at least twice, in vain. The banks in `lacking` said that they lack
+   * it, and the rest gave no valid answer. The bank keeps asking, and repeats this output after each round.
+   */
+  | { readonly type: 'base-unavailable'; readonly base: BaseSummary; readonly lacking: readonly number[] }
   /** Leaves of the base with this root, which hold rows of a result, were sent to a bank that lacks them. */
   | { readonly type: 'base-served'; readonly to: number; readonly root: Uint8Array; readonly leaves: number }
   /** A bank was proven faulty. The evidence has been sent to the other banks. */

@@ -8,7 +8,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer, MAX_POSTPONEMENTS } from '../../../src/protocol/sync/base-server.js';
 import type { BasePartMessage, BaseRequestMessage } from '../../../src/protocol/wire/base-messages.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+import { Outbox, type Output } from '../../../src/protocol/wire/effects.js';
 import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
@@ -75,6 +75,7 @@ class Client {
   readonly verdicts: string[] = [];
   /** The lengths of the timers that fired, in units of Δ. */
   readonly waits: number[] = [];
+  readonly outputs: Output[] = [];
   leaves = 0;
 
   constructor(public behave: Behaviour = (part) => part) {}
@@ -86,7 +87,8 @@ class Client {
   }
 
   #step(): void {
-    const { send, timers } = this.#context.outbox.take();
+    const { send, timers, output } = this.#context.outbox.take();
+    this.outputs.push(...output);
     const request = send.at(-1);
     const part = request && this.#answer(request.to, fixture.decode(request.bytes) as BaseRequestMessage);
     if (part) {
@@ -181,6 +183,14 @@ describe('a bank that lacks a base', () => {
     expect(client.waits).toEqual([4, 8, 16, 32, 32]);
     client.behave = (part) => part;
     client.fetch(first).expectToHold(first);
+  });
+
+  it('reports which peers lack the base, once two rounds have failed', () => {
+    const client = new Client((part, peer) => (peer === 2 ? null : lacking(part)));
+    expect(client.fetch(first, 4).outputs).toEqual([]);
+    expect(client.fetch(first, 4).outputs).toEqual([
+      { type: 'base-unavailable', base: first.summary, lacking: [1, 3] },
+    ]);
   });
 
   it('finishes a transfer although a later base is sealed, even across an outage', () => {
