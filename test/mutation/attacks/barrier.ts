@@ -371,6 +371,18 @@ const BARRIER: Attacks = {
     );
   },
 
+  'a restarted bank stores later records, and the others return to its old run'() {
+    const retry = ready(NOON + 1);
+    const bank = begun().restart().hear([retry, retry, retry]).hear([go(), go(), go()]);
+    return [
+      ...violation(
+        bank.stored?.run !== NOON + 1 || bank.status.run !== NOON,
+        'setup: the bank has not returned',
+      ),
+      ...violation(bank.emitted('begin').length > 1, 'commitment: the bank changes its records in a run'),
+    ];
+  },
+
   'the others name an earlier run than the bank has begun'() {
     const earlier = go(NOON - DAY);
     return violation(

@@ -487,6 +487,15 @@ export const barrier = [
     alarm: /^commitment:/,
   },
   {
+    name: 'barrier-resumes-with-later-records',
+    fault: 'resumes a run after it has stored the records of a later one',
+    guarantee: 'a bank offers two datasets in one run',
+    edits: [{ file: GATE, find: 'this.begun && !this.startedAt', replace: 'false' }],
+    campaign: 'barrier',
+    attack: 'a restarted bank stores later records',
+    alarm: /^commitment:/,
+  },
+  {
     name: 'barrier-returns-to-earlier-run',
     fault: 'follows the others to an earlier run than it has begun',
     guarantee: 'a bank goes back to older records',

@@ -224,6 +224,60 @@ export const base = [
     alarm: /^a dead feed votes/,
   },
   {
+    name: 'watermark-by-node-clock',
+    fault: "dates a watermark by the node's clock alone",
+    guarantee: 'result: changes before the cut-off are missed',
+    edits: [
+      {
+        file: 'node/feeds/postgres/postgres-feed.ts',
+        find: 'Math.min(this.#sentAt, Math.floor(time))',
+        replace: 'this.#sentAt',
+      },
+    ],
+    campaign: 'feeds',
+    attack: 'the clocks of the node and the database differ',
+    alarm: /^a watermark is ahead of the server's/,
+  },
+  {
+    name: 'watermark-by-server-clock',
+    fault: "dates a watermark by the server's clock alone",
+    guarantee: 'freshness: changes before a request are missed',
+    edits: [
+      {
+        file: 'node/feeds/postgres/postgres-feed.ts',
+        find: 'Math.min(this.#sentAt, Math.floor(time))',
+        replace: 'Math.floor(time)',
+      },
+    ],
+    campaign: 'feeds',
+    attack: 'the clocks of the node and the database differ',
+    alarm: /^a watermark is ahead of the node's/,
+  },
+  {
+    name: 'feed-takes-other-partitions',
+    fault: "takes a feed's rows of other partitions",
+    guarantee: 'termination: a partition with a feed cannot vote',
+    edits: [
+      {
+        file: 'node/feeds/fed-table.ts',
+        find: 'rangeOf(schema, values) !== schema.partition.index',
+        replace: 'false',
+      },
+    ],
+    campaign: 'feeds',
+    attack: 'a feed has rows of other partitions',
+    alarm: /^another partition's row/,
+  },
+  {
+    name: 'changed-export-copy-kept',
+    fault: 'keeps the copy of an export that changed during a read',
+    guarantee: 'freshness: that change is never noticed',
+    edits: [{ file: 'node/feeds/export-reader.ts', find: ' && versionOf(path) === version', replace: '' }],
+    campaign: 'feeds',
+    attack: 'an export changes between its read and its copy',
+    alarm: /^a replaced row votes/,
+  },
+  {
     name: 'changes-beyond-cut-off',
     fault: "applies changes from after the run's time",
     guarantee: 'result: banks cut their feeds at different times',

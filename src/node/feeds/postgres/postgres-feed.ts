@@ -176,7 +176,7 @@ const LOG_DATA_HEADER_BYTES = 25;
 const KEEPALIVE = 0x6b;
 
 /** Passes the committed transactions of a replication stream to a sink, each one whole. */
-class Receiver {
+export class Receiver {
   #transaction: Transaction;
   /** The time in this feed's message, if the current transaction has one. */
   #sentAt: number | null = null;
