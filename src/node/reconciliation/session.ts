@@ -153,8 +153,15 @@ export class Session {
     return this.barrier.mayLeave(now());
   }
 
-  /** The reason why this bank could not take part in an epoch now, or null. */
+  /** This bank's own problem, followed by the state of all banks if a due epoch has not begun, or null. */
   get notReadyReason(): string | null {
+    const stall = this.barrier.stall(now());
+    const reasons = [this.reader.feed?.problem ?? this.#ownProblem, stall && this.#describe(stall)];
+    return reasons.filter((reason) => reason !== null).join('; ') || null;
+  }
+
+  /** The reason why this bank could not take part in an epoch now, or null. */
+  get #ownProblem(): string | null {
     if (this.#statusEpoch < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
     if (this.#lacksBase && !this.barrier.isCatchingUp)
@@ -162,12 +169,6 @@ export class Session {
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
     if (this.oprf?.wait) return describeWait(this.oprf.wait);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
-  }
-
-  /** The description of an epoch that is due and has not begun, or null. */
-  get stall(): string | null {
-    const stall = this.barrier.stall(now());
-    return stall && this.#describe(stall);
   }
 
   /** Passes an event to the barrier, which acts on it at the next tick. */
