@@ -220,6 +220,12 @@ const BARRIER: Attacks = {
       'termination: the bank stays out',
     ),
 
+  'two banks ask for a retry, and need a third to select it': () =>
+    violation(
+      begun().hear([waiting(NOON + 1), waiting(NOON + 1), null]).status.run !== NOON + 1,
+      'termination: the bank does not join the retry',
+    ),
+
   'two banks ask for different runs, and one keeps changing its own'() {
     const bank = new Driver().at(NOON - HOUR);
     const wishes = [1, 2, 3].map(

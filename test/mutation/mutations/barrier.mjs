@@ -221,7 +221,7 @@ export const barrier = [
       },
     ],
     campaign: 'barrier',
-    attack: 'the campaign',
+    attack: 'two banks ask for a retry',
     alarm: /^termination:/,
   },
   {
