@@ -90,7 +90,7 @@ export class ReconciliationJob implements MainJob {
   get notReadyReason(): string | null {
     const session = this.#session;
     if (!session || !(this.context.setup.records ?? this.#config.data)) return null;
-    return session.reader.feed?.problem ?? session.notReadyReason;
+    return session.notReadyReason;
   }
 
   /** The state that the page and the metrics show. */
