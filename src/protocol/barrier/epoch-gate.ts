@@ -82,7 +82,7 @@ export class EpochGate {
   /** The latest run that has timed out, and whether the backoff has yet to be doubled for it. */
   private overdue = { run: 0, isPending: false };
   private reading: { readonly run: number; readonly since: Instant } | null = null;
-  /** The earliest time for reading again after a failure, or null if the last read succeeded. */
+  /** The earliest time for reading again after a failure, or null unless the last read failed. */
   private rereadAt: number | null = null;
 
   constructor(
@@ -132,8 +132,12 @@ export class EpochGate {
     this.rereadAt = records ? null : retryTime(since.elapsed, now.elapsed);
   }
 
-  /** Forgets a read that the host gave up. It is not a failure, so the next read is not delayed. */
+  /**
+   * Forgets a read that the host gave up, and any failure before it. A bank that stayed `unavailable` would not help
+   * to hold the next run, so a schedule that is faster than its read could interrupt every further attempt.
+   */
   onReadAbandoned(): void {
+    this.rereadAt = null;
     this.reading = null;
   }
 

@@ -344,6 +344,9 @@ const BARRIER: Attacks = {
       );
     }),
 
+  'a needed bank fails to read once, and its reads outlast the period': () =>
+    runBarrier(drawBarrierScenario(930769)).violations,
+
   'a bank claims for ever to be reading'() {
     const bank = new Driver().at(NOON).hear([ready(), waiting(), null]).tick();
     return violation(

@@ -448,6 +448,15 @@ export const barrier = [
     alarm: /^termination:/,
   },
   {
+    name: 'barrier-stays-unavailable',
+    fault: 'stays unavailable until a read succeeds',
+    guarantee: 'one failed read and a short period stop all epochs',
+    edits: [{ file: GATE, find: 'this.rereadAt = null;', replace: '' }],
+    campaign: 'barrier',
+    attack: 'a needed bank fails to read once',
+    alarm: /^termination:/,
+  },
+  {
     name: 'barrier-holds-for-ever',
     fault: 'holds a run for as long as a quorum claims to prepare it',
     guarantee: 'f banks keep an old run alive',
