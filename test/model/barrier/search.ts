@@ -47,7 +47,7 @@ export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
   'one clock behind, a crash': { ...CALM, days: [-1, 0, 0], crashes: 1 },
   'one clock a day ahead': { ...CALM, days: [0, 0, 1] },
   'one clock jumps a day': { ...CALM, jumps: 1 },
-  'wishes are rounded to the minute': { ...CALM, jumps: 1, earlyMs: 30_000 },
+  'wishes are rounded to the minute': { ...CALM, days: [-1, 0, 0], crashes: 1, earlyMs: 30_000 },
   'two successors, a crash': { ...HANDSHAKE, placements: 4, crashes: 1 },
   'a successor races the epoch': { ...CALM, successors: 1, placements: 3, inventsRun: true },
 };
