@@ -24,7 +24,7 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
     isRequested: () => true,
   };
   const consortium = { manifest: MANIFEST, chain: genesisChain(MANIFEST), earlierEpochs: [] };
-  const session = new Session(consortium, dependencies as never, suite);
+  const session = new Session(consortium as never, dependencies as never, suite);
   const connected = { status: () => ({}), baseOf: () => null, linked: () => [1, 2], announce() {} };
   await session.tick(connected as never, true);
   expect(session.notReadyReason).toMatch(/^it is fetching/);
