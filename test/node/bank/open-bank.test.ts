@@ -420,7 +420,8 @@ describe('the process', () => {
       await Promise.all(banks.map((bank) => bank.requestEpoch().then(() => bank.results().next())));
       const isUntouched = state() === before;
       await Promise.all(banks.map((bank) => bank[Symbol.asyncDispose]()));
-      await new Promise((resolve) => setImmediate(resolve));
+      // A closed server is listed until the end of its turn of the event loop, which follows the immediates.
+      for (let turn = 0; turn < 2; turn++) await new Promise((resolve) => setImmediate(resolve));
       console.log(isUntouched, process.getActiveResourcesInfo().filter((name) => /Timeout|Server|Port/.test(name)));
     `;
     const args = ['--input-type=module', '-e', program];
