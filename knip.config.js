@@ -7,9 +7,9 @@ export default {
   // The package's exports, the npm scripts and the test files are found without being listed.
   entry: [
     // Started as threads or child processes, or inlined into pages.
-    'src/**/{main,worker,job-process}.ts',
-    'src/{report,node}/**/*.js',
-    'test/node/*-process.ts',
+    'src/**/{main,worker,job-process,sandbox-process}.ts',
+    'src/**/*.js',
+    'test/**/*-process.ts',
     // Programs, and modules that they bundle at run time.
     'src/node/temporal/workflows.ts',
     'test/**/main.{ts,mjs}',

@@ -15,7 +15,7 @@ const LEFT_OUT_BY: Readonly<Record<string, readonly string[]>> = {
 const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
 /** Run with `test/sim/remembered.ts`, which computes keys and signatures once. */
 const RUNS = [
-  'test/sim/**/*.test.ts',
+  'test/{sim,matching/sim,replication/sim}/**/*.test.ts',
   'test/campaign/**/*.test.ts',
   'test/cli/**/{check,manifest,match,readme,reconcile,reconcile-for,reconcile-unreadable,result-limits,reveal-sign,simulate,verify}.test.ts',
 ];
@@ -28,8 +28,8 @@ const REPLACING = FILES.filter((file) =>
 /** Replace modules, or watch what a module does when it is first loaded: each needs a process of its own. */
 const ALONE = [
   ...REPLACING,
-  'test/node/**/file-system.test.ts',
-  'test/node/pkcs11/*.test.ts',
+  'test/host/storage/file-system.test.ts',
+  'test/host/pkcs11/*.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',

@@ -1,3 +1,4 @@
+import type { ManifestDocument } from './consortium/manifest/documents.js';
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
 import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
 import type { ColumnStatistics } from './data/outcome/named-statistics.js';
@@ -6,7 +7,7 @@ import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import type { ReconcileProgress } from './protocol/local/local-run.js';
 import type { DatasetsByBank } from './protocol/local/options.js';
-import type { ManifestDocument, SealDocument } from './protocol/seal/documents.js';
+import type { SealDocument } from './protocol/seal/documents.js';
 import type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
 
 /**
@@ -157,7 +158,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     { setUpReconcile },
     { runLocally },
     { localReceipts },
-    documents,
+    { manifestDocument },
+    { sealDocument },
     { shownResult },
     { resultRows },
     { reconciledTable },
@@ -166,6 +168,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     import('./protocol/local/options.js'),
     import('./protocol/local/local-run.js'),
     import('./protocol/local/local-receipts.js'),
+    import('./consortium/manifest/documents.js'),
     import('./protocol/seal/documents.js'),
     import('./report/model/revealed.js'),
     import('./data/outcome/result.js'),
@@ -185,8 +188,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
       result?.shown ?? { breaks: [], explanations: [] },
       result ? resultRows(result.outcome) : [],
     ),
-    manifest: documents.manifestDocument(consortium.manifest),
-    seal: result && documents.sealDocument(consortium.manifest, result.seal),
+    manifest: manifestDocument(consortium.manifest),
+    seal: result && sealDocument(consortium.manifest, result.seal),
     statistics: statisticsByName(schema, result?.outcome.statistics ?? null),
     traffic: record.traffic.total,
   };

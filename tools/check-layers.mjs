@@ -1,7 +1,8 @@
 // Checks the direction of dependencies in `src`, which docs/explanation/architecture.md describes:
 //
 // - a layer imports only the layers that LAYERS lists for it;
-// - no files import each other in a cycle;
+// - no files, and no folders of a layer, import each other in a cycle;
+// - only the places that JOB_USERS lists import matching or replication;
 // - nothing that the browser-safe layers reach imports a module of Node.js;
 // - GPL packages are imported only by `zk`.
 //
@@ -9,23 +10,32 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix, resolve, sep } from 'node:path';
 
-const CORE = ['crypto', 'data', 'protocol', 'replication', 'matching'];
-/** Each folder of `src`, with the folders that it may import. `root` stands for the files directly in `src`. */
+const SHARED = ['crypto', 'data', 'consortium'];
+const CORE = [...SHARED, 'protocol', 'replication', 'matching'];
+/** Each layer, with the layers that it may import. `root` stands for the files directly in `src`. */
 const LAYERS = {
   crypto: [],
   data: ['crypto'],
-  protocol: ['crypto', 'data'],
-  replication: ['crypto', 'data', 'protocol'],
-  matching: ['crypto', 'data', 'protocol', 'replication'],
-  host: ['protocol'],
+  consortium: ['crypto', 'data'],
+  protocol: SHARED,
+  replication: SHARED,
+  matching: [...SHARED, 'replication'],
+  host: [...SHARED, 'system'],
   system: ['crypto'],
   sources: ['crypto', 'data', 'system'],
-  zk: ['crypto', 'data', 'protocol', 'system'],
+  zk: [...SHARED, 'protocol', 'system'],
   report: [...CORE, 'system', 'sources'],
   root: [...CORE, 'report'],
   sim: [...CORE, 'host', 'report'],
   node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],
-  cli: [...CORE, 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
+  cli: [...CORE, 'host', 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
+};
+/** The places that present all jobs to a user. */
+const FRONT_ENDS = ['cli/', 'node/index.ts', 'node/bank/', 'node/jobs/', 'sim/index.ts'];
+/** The jobs other than reconciliation, each with the places that may import its folder. */
+const JOB_USERS = {
+  matching: [...FRONT_ENDS, 'matching/', 'node/ledger/'],
+  replication: [...FRONT_ENDS, 'replication/', 'matching/'],
 };
 const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);
 /** The only browser-safe file that may look for the hash functions of Node.js. It must work without them. */
@@ -33,7 +43,19 @@ const HOST_PROBE = 'crypto/hashes/node-crypto.ts';
 const GPL_PACKAGE = /^(snarkjs|circomlib|circomlibjs|circom2)(\/|$)/;
 const IMPORT = /^(?:import|export)( type)?\b[^;'"]*?(?:\bfrom )?'([^']+)';|\bimport\(\s*'([^']+)'/gm;
 
-const layerOf = (file) => (file.includes('/') ? file.split('/')[0] : 'root');
+/** Returns a file's layer. The folders `node`, `sim` and `report` of a job belong to the layers of those names. */
+function layerOf(file) {
+  const [top, part] = file.split('/');
+  if (part === undefined) return 'root';
+  return top in JOB_USERS && part in LAYERS ? part : top;
+}
+
+/** Returns the folder of its layer that a file lies in, or null if it lies directly in the layer. */
+function folderOf(file) {
+  const folders = file.split('/').slice(0, -1);
+  const depth = folders[1] === 'core' ? 3 : 2;
+  return folders.length < depth ? null : folders.slice(0, depth).join('/');
+}
 
 /** Reads each source file: its code without comments, and its imports. Imported files are named by their path under `root`. */
 function readSources(root) {
@@ -74,6 +96,15 @@ function* layerProblems(sources) {
   }
 }
 
+function* jobProblems(sources) {
+  for (const [name, { imports }] of sources)
+    for (const { target, isFile } of imports) {
+      const [job] = target.split('/');
+      if (isFile && job in JOB_USERS && !JOB_USERS[job].some((place) => name.startsWith(place)))
+        yield `${name}: imports ${target}, but must not know the job ${job}`;
+    }
+}
+
 function* browserProblems(sources) {
   const reached = new Set([...sources.keys()].filter((name) => BROWSER_SAFE.has(layerOf(name))));
   for (const name of reached) {
@@ -88,20 +119,32 @@ function* browserProblems(sources) {
   }
 }
 
-function* cycles(sources) {
+/** Finds the cycles between units. `unitOf` returns the unit of a file, or null to ignore the file. */
+function* cycles(sources, unitOf) {
+  const uses = new Map([...sources.keys()].map((name) => [unitOf(name), new Set()]));
+  for (const [name, { imports }] of sources)
+    for (const { target } of imports) {
+      const used = sources.has(target) ? unitOf(target) : null;
+      if (used !== null && used !== unitOf(name)) uses.get(unitOf(name)).add(used);
+    }
   const finished = new Set();
-  function* visit(name, path) {
-    if (path.includes(name)) yield `cycle: ${[...path.slice(path.indexOf(name)), name].join(' → ')}`;
-    if (path.includes(name) || finished.has(name)) return;
-    for (const { target } of sources.get(name).imports)
-      if (sources.has(target)) yield* visit(target, [...path, name]);
-    finished.add(name);
+  function* visit(unit, path) {
+    if (path.includes(unit)) yield `cycle: ${[...path.slice(path.indexOf(unit)), unit].join(' → ')}`;
+    if (path.includes(unit) || finished.has(unit)) return;
+    for (const used of uses.get(unit)) yield* visit(used, [...path, unit]);
+    finished.add(unit);
   }
-  for (const name of sources.keys()) yield* visit(name, []);
+  for (const unit of uses.keys()) yield* visit(unit, []);
 }
 
 const sources = readSources(resolve(process.argv[2] ?? join(import.meta.dirname, '../src')));
-const problems = new Set([...layerProblems(sources), ...browserProblems(sources), ...cycles(sources)]);
+const problems = new Set([
+  ...layerProblems(sources),
+  ...browserProblems(sources),
+  ...jobProblems(sources),
+  ...cycles(sources, (file) => file),
+  ...cycles(sources, folderOf),
+]);
 for (const problem of problems) console.error(problem);
 if (problems.size > 0) process.exitCode = 1;
 else console.log(`layers: ${sources.size} files, every import is allowed, no cycle`);

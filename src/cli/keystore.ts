@@ -11,8 +11,8 @@ import {
   generateMnemonic,
 } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
-import { keystoreOpener, type UnlockOptions } from '../node/keys/keystore.js';
-import { jsonText } from '../report/files/formats.js';
+import { keystoreOpener, type UnlockOptions } from '../host/keys/keystore.js';
+import { jsonText } from '../report/text/formats.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectNew } from '../system/output.js';
 import { wholeNumber } from './options.js';

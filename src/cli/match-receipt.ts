@@ -2,14 +2,14 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { readManifest } from '../consortium/manifest/documents.js';
+import { loadSuite } from '../consortium/manifest/load-suite.js';
 import { matchingRules } from '../data/schema/matching/compile.js';
-import { checkPeriodSeal } from '../matching/period/seal.js';
-import { matchReceipt, matchReceiptDocument } from '../matching/receipt.js';
-import { readManifest } from '../protocol/seal/documents.js';
-import { loadSuite } from '../protocol/signing/load-suite.js';
-import { jsonText } from '../report/files/formats.js';
-import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/matching/proofs-file.js';
-import { describeMatchReceipt } from '../report/matching/verified.js';
+import { checkPeriodSeal } from '../matching/core/period/seal.js';
+import { matchReceipt, matchReceiptDocument } from '../matching/core/receipt.js';
+import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../matching/report/proofs-file.js';
+import { describeMatchReceipt } from '../matching/report/verified.js';
+import { jsonText } from '../report/text/formats.js';
 import { asVerification } from '../report/text/not-verified.js';
 import { grouped } from '../report/text/numbers.js';
 import { usageError } from '../system/errors.js';

@@ -6,17 +6,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
 import * as v from 'valibot';
+import { integerIn } from '../consortium/manifest/document-shapes.js';
+import { manifestDocument } from '../consortium/manifest/documents.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { defaultSuite } from '../consortium/signing/suite.js';
 import { loadBls } from '../crypto/bls/load.js';
 import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
+import { loadSqlite } from '../host/storage/sqlite.js';
 import { inspectNode } from '../node/jobs/inspect.js';
 import { expectCanSucceed, genesisConfiguration, kindOf } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
 import { readProgress } from '../node/reconciliation/result-writer.js';
-import { loadMachine, markReplicaNew } from '../node/replication/node-replication.js';
 import {
   address,
   CheckedFile,
@@ -61,16 +66,11 @@ import {
   partitionsFile,
 } from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
-import { loadSqlite } from '../node/storage/sqlite.js';
 import { BankStore } from '../node/storage/store.js';
-import { integerIn } from '../protocol/config/document-shapes.js';
-import type { Manifest } from '../protocol/config/manifest.js';
-import { manifestDocument } from '../protocol/seal/documents.js';
-import type { Suite } from '../protocol/signing/suite.js';
-import { defaultSuite } from '../protocol/signing/suite.js';
-import { jsonText } from '../report/files/formats.js';
+import { loadMachine, markReplicaNew } from '../replication/node/node-replication.js';
 import { consortiumLines, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
+import { jsonText } from '../report/text/formats.js';
 import { databaseUrl, isUrl } from '../sources/locate.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectPermissions, readJson } from '../system/input.js';

@@ -1,10 +1,10 @@
 // Parsers for option values, the options that several commands share, and the quoting of command lines for
 // reports.
 import { InvalidArgumentError, Option } from 'commander';
+import { PROFILES, STATISTICS_MODES } from '../consortium/manifest/parameters.js';
+import type { ProofsMode } from '../consortium/manifest/proof-terms.js';
+import { PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
 import { parseDay } from '../data/schema/date.js';
-import { PROFILES, STATISTICS_MODES } from '../protocol/config/parameters.js';
-import type { ProofsMode } from '../protocol/config/proof-terms.js';
-import { PROOFS_MODES } from '../protocol/config/proof-terms.js';
 import type { ProofOptions } from '../protocol/local/options.js';
 import { CONDITION_FORM, parseCondition } from '../sources/dialects/condition.js';
 

@@ -1,9 +1,9 @@
 // Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
 import { isConcordatError } from '../crypto/encoding/error.js';
-import { jsonText } from '../report/files/formats.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
-import { type Paint, paintFor } from '../report/terminal/paint.js';
-import { printable } from '../report/terminal/printable.js';
+import { jsonText } from '../report/text/formats.js';
+import { type Paint, paintFor } from '../report/text/paint.js';
+import { printable } from '../report/text/printable.js';
 
 /** The `--json` option, which every command has. */
 export interface JsonFlag {

@@ -1,5 +1,5 @@
-import { printable } from '../report/terminal/printable.js';
 import { duration } from '../report/text/numbers.js';
+import { printable } from '../report/text/printable.js';
 
 /** A status line on the terminal, which each new text overwrites. */
 export interface Progress {

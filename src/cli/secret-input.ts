@@ -8,7 +8,7 @@ import {
   MAX_SECRET_BYTES,
   PASSWORD_VARIABLE,
   PIN_VARIABLE,
-} from '../node/keys/keystore.js';
+} from '../host/keys/keystore.js';
 import { type InputOutputError, inputError, usageError } from '../system/errors.js';
 import { readText } from '../system/input.js';
 import { progressOn } from './progress.js';

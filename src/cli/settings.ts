@@ -4,17 +4,17 @@
 
 import { Option } from 'commander';
 import * as v from 'valibot';
-import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
-import { integerIn } from '../protocol/config/document-shapes.js';
+import { integerIn } from '../consortium/manifest/document-shapes.js';
+import { DEFAULT_BUDGET_PERIOD } from '../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   MIN_DIFFERENCES,
   PROFILES,
   STATISTICS_MODES,
-} from '../protocol/config/parameters.js';
-import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../protocol/config/profile.js';
-import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../protocol/config/proof-terms.js';
-import { DEFAULT_BUDGET_PERIOD } from '../protocol/oprf/terms.js';
+} from '../consortium/manifest/parameters.js';
+import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../consortium/manifest/profile.js';
+import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
+import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
 import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 const MAX_U32 = 2 ** 32 - 1;

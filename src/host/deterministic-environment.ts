@@ -1,4 +1,4 @@
-import type { OutgoingMessage, TimerRequest } from '../protocol/wire/effects.js';
+import type { OutgoingMessage, TimerRequest } from '../consortium/machine/effects.js';
 import type { Environment, HostedStep } from './host.js';
 
 /**

@@ -6,7 +6,7 @@
  * an environment and a store in memory it runs synchronously, also in a browser.
  */
 
-import type { OutgoingMessage, TimerRequest } from '../protocol/wire/effects.js';
+import type { OutgoingMessage, TimerRequest } from '../consortium/machine/effects.js';
 import { Inbox, type InboxLimits, type Receiver } from './inbox.js';
 
 /** The scheduler, timers and links of one host. */

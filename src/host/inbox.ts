@@ -1,4 +1,4 @@
-import { RoundRobinQueue } from '../protocol/wire/round-robin-queue.js';
+import { RoundRobinQueue } from '../consortium/machine/round-robin-queue.js';
 
 /**
  * The maximum number of bytes queued for one peer. The longest valid message, a draft with a full conflict

@@ -23,9 +23,9 @@ export {
   type MatchSuggestion,
   match,
   type OursAndTheirs,
-} from './matcher/match.js';
-export type { MatchBreakKind } from './open-items.js';
-export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './period/seal.js';
-export { readyRules } from './ready-rules.js';
-export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './receipt.js';
-export type { MatchKind } from './types.js';
+} from './core/matcher/match.js';
+export type { MatchBreakKind } from './core/open-items.js';
+export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './core/period/seal.js';
+export { readyRules } from './core/ready-rules.js';
+export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './core/receipt.js';
+export type { MatchKind } from './core/types.js';

@@ -12,6 +12,46 @@
  * @module concordat/node
  */
 
+export { openBaseStore, type StoredBases } from '../host/storage/base-store.js';
+export type { LinkLimits } from '../host/transport/limits.js';
+export type { LinkError } from '../host/transport/link-error.js';
+export { type MessagePipe, secureTransport } from '../host/transport/pipe/secure-transport.js';
+export { tlsTransport } from '../host/transport/tls.js';
+export type { Transport } from '../host/transport/transport.js';
+export type {
+  LinkEvent,
+  LinkRefusal,
+  LinkStatus,
+  LinkTraffic,
+  Membership,
+  PeerStatus,
+  PeerTransport,
+  TcpOptions,
+  TcpTransport,
+  TransportFactory,
+} from '../host/transport/types.js';
+export { LINK_REFUSALS } from '../host/transport/types.js';
+export type {
+  PeriodBreak,
+  PeriodCalls,
+  PeriodMatch,
+  PeriodResult,
+  PeriodRows,
+} from '../matching/node/period-types.js';
+export type { HostedDecision, VoteOptions } from '../replication/node/decision-host.js';
+export { localTransport } from '../replication/node/local-transports.js';
+export type { LinkSource, MemberOptions } from '../replication/node/membership.js';
+export {
+  type DecisionsHandle,
+  type OpenDecisionsOptions,
+  openDecisions,
+} from '../replication/node/open-decisions.js';
+export {
+  type OpenReplicaOptions,
+  openReplica,
+  type ReplicaEvent,
+  type ReplicaHandle,
+} from '../replication/node/open-replica.js';
 export type { BankConfig } from './bank/bank-config.js';
 export { openBank } from './bank/open-bank.js';
 export type {
@@ -26,7 +66,6 @@ export type {
   RowChange,
 } from './bank/types.js';
 export type { TableChange } from './feeds/program-feed.js';
-export type { Transport } from './host/transport.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -39,47 +78,8 @@ export type {
   SignFunction,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/ledger.js';
-export type {
-  PeriodBreak,
-  PeriodCalls,
-  PeriodMatch,
-  PeriodResult,
-  PeriodRows,
-} from './matching/period-types.js';
-export type { HostedDecision, VoteOptions } from './replication/decision-host.js';
-export { localTransport } from './replication/local-transports.js';
-export type { LinkSource, MemberOptions } from './replication/membership.js';
-export {
-  type DecisionsHandle,
-  type OpenDecisionsOptions,
-  openDecisions,
-} from './replication/open-decisions.js';
-export {
-  type OpenReplicaOptions,
-  openReplica,
-  type ReplicaEvent,
-  type ReplicaHandle,
-} from './replication/open-replica.js';
 export type { BankError } from './service/bank-error.js';
 export type { ConfigProblem } from './service/config.js';
 export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/records-function.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';
-export { openBaseStore, type StoredBases } from './storage/base-store.js';
-export type { LinkLimits } from './transport/limits.js';
-export type { LinkError } from './transport/link-error.js';
-export { type MessagePipe, secureTransport } from './transport/pipe/secure-transport.js';
-export { tlsTransport } from './transport/tls.js';
-export type {
-  LinkEvent,
-  LinkRefusal,
-  LinkStatus,
-  LinkTraffic,
-  Membership,
-  PeerStatus,
-  PeerTransport,
-  TcpOptions,
-  TcpTransport,
-  TransportFactory,
-} from './transport/types.js';
-export { LINK_REFUSALS } from './transport/types.js';

@@ -1,3 +1,13 @@
+import { Safety } from '../consortium/consensus/safety.js';
+import { Outbox } from '../consortium/machine/effects.js';
+import { type ChainState, genesisChain } from '../consortium/manifest/chain.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import {
+  expectCompatibleSuccessor,
+  reconfigurationStatement,
+} from '../consortium/reconfiguration/reconfiguration.js';
+import type { Statement } from '../consortium/signing/statement.js';
+import type { Suite } from '../consortium/signing/suite.js';
 import { equalBytes } from '../crypto/encoding/bytes.js';
 import { decode } from '../crypto/encoding/encoding.js';
 import { ConcordatError, refusalOf } from '../crypto/encoding/error.js';
@@ -8,18 +18,12 @@ import { type Claims, claimsOf } from '../data/base/claims.js';
 import { optionError } from '../data/option-error.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
-import { type ChainState, genesisChain } from './config/chain.js';
-import type { Manifest } from './config/manifest.js';
-import { Safety } from './consensus/safety.js';
-import { OwnData, ownDataScope } from './dispersal/own-data.js';
+import { OwnData, ownDataScope } from './commitment/own-data.js';
+import type { DraftProposal } from './draft/draft.js';
 import { Epoch } from './epoch.js';
-import { EvidencePool } from './evidence/evidence-pool.js';
 import type { Evidence } from './evidence/format.js';
-import type { DraftProposal } from './proposal/draft.js';
-import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
+import { EvidencePool } from './evidence-pool.js';
 import { RunSelector } from './runs.js';
-import type { Statement } from './signing/statement.js';
-import type { Suite } from './signing/suite.js';
 import { expectProvable } from './statistics/rows.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from './sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
@@ -32,7 +36,7 @@ import {
 } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
-import { type Effects, type Input, Outbox } from './wire/effects.js';
+import type { Effects, Input, Output } from './wire/effects.js';
 import { MessageSender } from './wire/message-sender.js';
 import { type EpochMessage, epochOf, isEpochMessage, type Message } from './wire/messages.js';
 import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
@@ -161,7 +165,7 @@ function expectBankOptions(options: BankCoreOptions): void {
  * @stable
  */
 export class Bank {
-  readonly #outbox = new Outbox();
+  readonly #outbox = new Outbox<Output>();
   readonly #sender: MessageSender;
   readonly #wal: WriteAheadLog;
   readonly #accusations: EvidencePool;

@@ -1,15 +1,16 @@
+import type { QuorumCertificate } from '../consortium/consensus/certificate.js';
+import type { Outbox } from '../consortium/machine/effects.js';
+import type { ChainState } from '../consortium/manifest/chain.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import { isSignedBy, type Statement } from '../consortium/signing/statement.js';
+import type { Suite } from '../consortium/signing/suite.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { BaseSummary } from '../data/base/base.js';
 import type { ConflictTable } from '../data/conflict/conflict.js';
-import type { ChainState } from './config/chain.js';
-import type { Manifest } from './config/manifest.js';
-import type { QuorumCertificate } from './consensus/certificate.js';
-import type { OwnData } from './dispersal/own-data.js';
+import type { OwnData } from './commitment/own-data.js';
+import type { DraftProposal } from './draft/draft.js';
 import type { Evidence } from './evidence/format.js';
-import type { DraftProposal } from './proposal/draft.js';
-import { isSignedBy, type Statement } from './signing/statement.js';
-import type { Suite } from './signing/suite.js';
-import type { Outbox } from './wire/effects.js';
+import type { Output } from './wire/effects.js';
 import type { MessageSender } from './wire/message-sender.js';
 import type { ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import type { WriteAheadLog } from './wire/write-ahead-log.js';
@@ -21,7 +22,7 @@ export interface BankContext {
   /** This bank's index. */
   readonly self: number;
   readonly sender: MessageSender;
-  readonly outbox: Outbox;
+  readonly outbox: Outbox<Output>;
   readonly wal: WriteAheadLog;
   /** Limits the large responses that each peer can request. */
   readonly rateLimiter: ResponseRateLimiter;

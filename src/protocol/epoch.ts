@@ -1,36 +1,36 @@
-import type { BaseSummary } from '../data/base/base.js';
-import type { Outcome } from '../data/outcome/outcome.js';
-import { type ChainState, leaderOf } from './config/chain.js';
 import {
   ballotStatement,
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
   verifyTimeoutCertificate,
-} from './consensus/certificate.js';
-import { Consensus } from './consensus/consensus.js';
-import type { ConsensusApplication } from './consensus/host.js';
-import type { Safety } from './consensus/safety.js';
+} from '../consortium/consensus/certificate.js';
+import { Consensus } from '../consortium/consensus/consensus.js';
+import type { ConsensusApplication } from '../consortium/consensus/host.js';
+import type { Safety } from '../consortium/consensus/safety.js';
+import { type ChainState, leaderOf } from '../consortium/manifest/chain.js';
+import { invariant } from '../consortium/signing/invariant.js';
+import { inRun, runOf } from '../consortium/signing/run.js';
+import { lastSlotIndex } from '../consortium/signing/slot.js';
+import type { BaseSummary } from '../data/base/base.js';
+import type { Outcome } from '../data/outcome/outcome.js';
+import { commitmentStatement, type SignedCommitment } from './commitment/commitment.js';
+import type { OwnData } from './commitment/own-data.js';
 import type { EpochContext } from './context.js';
-import type { OwnData } from './dispersal/own-data.js';
 import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
+import type { EpochConsensus } from './draft/attestations.js';
+import { type DecodedDraft, decodeDraft } from './draft/decoded-draft.js';
+import type { DraftProposal } from './draft/draft.js';
+import { verifyDraftProofs } from './draft/new-view.js';
 import type { Evidence } from './evidence/format.js';
 import { Finalizer } from './finalize/finalizer.js';
-import type { EpochConsensus } from './proposal/attestations.js';
-import { commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-import { type DecodedDraft, decodeDraft } from './proposal/decoded-draft.js';
-import type { DraftProposal } from './proposal/draft.js';
+import { DraftFetcher, WANT_TIMER } from './proposal/draft-fetcher.js';
 import { DraftStore } from './proposal/draft-store.js';
-import { verifyDraftProofs } from './proposal/new-view.js';
 import { ProposalTracker } from './proposal/proposal-tracker.js';
 import { LeaderSketchAudit } from './proposal/sketch-exchange.js';
 import { View, type ViewParts } from './proposal/view.js';
 import type { RunSelector } from './runs.js';
 import type { Seal } from './seal/seal.js';
-import { invariant } from './signing/invariant.js';
-import { inRun, runOf } from './signing/run.js';
-import { lastSlotIndex } from './signing/slot.js';
-import { DraftFetcher, WANT_TIMER } from './sync/draft-fetcher.js';
 import { consensusSender } from './wire/message-sender.js';
 import type { EpochMessage, Message, MessageOf, NewViewMessage } from './wire/messages.js';
 import type { ProofAnswer } from './wire/proofs.js';

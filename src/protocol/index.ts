@@ -21,54 +21,41 @@
  * Set up the partitions of a large table, and divide rows among them.
  */
 
+export type { OutgoingMessage, StepEffects, TimerRequest } from '../consortium/machine/effects.js';
+export { type ChainState, decodeChain, encodeChain } from '../consortium/manifest/chain.js';
+export { type ManifestDocument, manifestDocument } from '../consortium/manifest/documents.js';
+export { loadSuite } from '../consortium/manifest/load-suite.js';
+export { type BankEntry, Manifest } from '../consortium/manifest/manifest.js';
+export type { Profile, ProtocolParameters, StatisticsMode } from '../consortium/manifest/parameters.js';
+export type { ProofTermsSummary } from '../consortium/manifest/proof-terms.js';
+export {
+  assembleReconfiguration,
+  type Reconfiguration,
+  type ReconfigurationSignature,
+} from '../consortium/reconfiguration/reconfiguration.js';
+export type { SetupError } from '../consortium/setup/setup.js';
+export type { Slot } from '../consortium/signing/slot.js';
+export type { IdentityScheme, Suite } from '../consortium/signing/suite.js';
 export type { BaseStore, BaseSummary } from '../data/base/base.js';
 export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
 export type { ReconcileRequest } from '../data/outcome/request.js';
 export type { OpenedStatistics } from '../data/records/statistics.js';
 export { partitionOf } from '../data/schema/partition.js';
 export { Bank, type BankCoreOptions } from './bank.js';
-export { type ChainState, decodeChain, encodeChain } from './config/chain.js';
-export { type BankEntry, Manifest } from './config/manifest.js';
-export type { Profile, ProtocolParameters, StatisticsMode } from './config/parameters.js';
-export type { ProofTermsSummary } from './config/proof-terms.js';
-export type { SetupError } from './config/setup.js';
 export type { Evidence } from './evidence/format.js';
-export {
-  assembleReconfiguration,
-  ConfigurationHistory,
-  type Reconfiguration,
-  type ReconfigurationSignature,
-} from './reconfiguration/reconfiguration.js';
-export {
-  type ManifestDocument,
-  manifestDocument,
-  readSeal,
-  type SealDocument,
-  sealDocument,
-} from './seal/documents.js';
+export { sealedTable } from './finalize/sealed-outcome.js';
+export { ConfigurationHistory } from './seal/configuration-history.js';
+export { readSeal, type SealDocument, sealDocument } from './seal/documents.js';
 export { type RootSignature, signRoot } from './seal/receipts/cose.js';
 export type { ReceiptClaim, ReceiptDocument } from './seal/receipts/receipt.js';
 export type { Seal } from './seal/seal.js';
 export type { SealedEpoch } from './seal/sealed-epoch.js';
-export { sealedTable } from './seal/sealed-outcome.js';
-export { loadSuite } from './signing/load-suite.js';
-export type { Slot } from './signing/slot.js';
-export type { IdentityScheme, Suite } from './signing/suite.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';
 export { createReceiptIssuer } from './tasks/issue-receipts.js';
 export { loadManifest } from './tasks/load-manifest.js';
 export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
 export { assemblePartitions, signPartitions } from './tasks/partition-setup.js';
 export { encodeEvidence, verifyEvidence } from './tasks/verify-evidence.js';
-export type {
-  Effects,
-  HistoryRequest,
-  Input,
-  OutgoingMessage,
-  Output,
-  SealedOutput,
-  StepEffects,
-  TimerRequest,
-} from './wire/effects.js';
+export type { Effects, HistoryRequest, Input, Output, SealedOutput } from './wire/effects.js';
 export type { ProofRequest, ProofStatus } from './wire/proofs.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

@@ -7,7 +7,7 @@
  * and reproposals continue across runs, so a value that may have been decided is still finished.
  */
 
-import type { OwnData } from './dispersal/own-data.js';
+import type { OwnData } from './commitment/own-data.js';
 
 /**
  * Selects the run whose records a bank uses. A view uses one run from its new-view message to its end, and

@@ -16,15 +16,15 @@
  * Choose a voting rule, and verify the signed outcome of a vote.
  */
 
-export type { Classification, RequiredPermissions } from '../protocol/config/roles.js';
-export type { SubmissionError, SubmissionStatus, SubmitOptions } from './client/submission.js';
+export type { Classification, RequiredPermissions } from '../consortium/manifest/roles.js';
+export type { SubmissionError, SubmissionStatus, SubmitOptions } from './core/client/submission.js';
 export {
   type DecisionDocument,
   type DecisionSummary,
   decisionDocument,
   type VerifiedDecision,
   verifyDecision,
-} from './decisions/document.js';
+} from './core/decisions/document.js';
 export {
   byzantineRule,
   type DecisionError,
@@ -33,17 +33,22 @@ export {
   type DecisionTerms,
   quorumRule,
   raftRule,
-} from './decisions/terms.js';
-export type { DecisionOptions, DecisionOutcome, DecisionRecord, DecisionResult } from './decisions/types.js';
-export type { ChangedVote, DecisionChoice, DecisionVote } from './decisions/votes.js';
-export type { Checkpoint, EngineStatus } from './engine/engine.js';
-export type { ReplicaHostStatus } from './host/hosted-replica.js';
-export type { ReplicaStatus } from './log/replica.js';
-export type { Health, HealthFactor } from './monitor/metrics.js';
-export type { AuditedOperation, AuditRecord } from './operations/audit.js';
-export type { AuditDocument, AuditExportError, VerifiedAudit } from './operations/audit-export.js';
-export type { Operation, OperationInput } from './operations/operation.js';
-export type { OperationOutcome } from './operations/outcome.js';
+} from './core/decisions/terms.js';
+export type {
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionRecord,
+  DecisionResult,
+} from './core/decisions/types.js';
+export type { ChangedVote, DecisionChoice, DecisionVote } from './core/decisions/votes.js';
+export type { Checkpoint, EngineStatus } from './core/engine/engine.js';
+export type { ReplicaHostStatus } from './core/host/hosted-replica.js';
+export type { ReplicaStatus } from './core/log/replica.js';
+export type { Health, HealthFactor } from './core/monitor/metrics.js';
+export type { AuditedOperation, AuditRecord } from './core/operations/audit.js';
+export type { AuditDocument, AuditExportError, VerifiedAudit } from './core/operations/audit-export.js';
+export type { Operation, OperationInput } from './core/operations/operation.js';
+export type { OperationOutcome } from './core/operations/outcome.js';
 export {
   failOperation,
   type ScanOptions,
@@ -51,7 +56,7 @@ export {
   type StateChange,
   type StateMachine,
   type StateReader,
-} from './operations/state-machine.js';
-export { type EngineName, verifyAuditLog, verifyReplicaEvidence } from './setup.js';
-export type { StateItem } from './state/node.js';
-export { type DurableEntries, MemoryStore, type ReplicaStore, type StoreError } from './state/store.js';
+} from './core/operations/state-machine.js';
+export { type EngineName, verifyAuditLog, verifyReplicaEvidence } from './core/setup.js';
+export type { StateItem } from './core/state/node.js';
+export { type DurableEntries, MemoryStore, type ReplicaStore, type StoreError } from './core/state/store.js';

@@ -15,11 +15,25 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
-export type { BookRow } from '../matching/types.js';
+export type { BookRow } from '../matching/core/types.js';
+export { simulateMatching } from '../matching/sim/simulate-matching.js';
+export type {
+  MatchingAdversary,
+  SimulatedMatching,
+  SimulatedParty,
+  SimulateMatchingOptions,
+} from '../matching/sim/types.js';
 export type { ProofCost } from '../protocol/local/epoch-record.js';
 export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
 export type { Traffic, Volume } from '../protocol/local/traffic.js';
+export type { DecisionAdversary } from '../replication/sim/decisions/adversaries.js';
+export {
+  type SimulateDecisionOptions,
+  type SimulatedDecision,
+  type SimulatedVoter,
+  simulateDecision,
+} from '../replication/sim/decisions/simulate-decision.js';
 export type { OprfReport } from '../report/model/oprf-report.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
@@ -47,20 +61,6 @@ export {
 } from './adversaries/adversary.js';
 export type { ProtocolMessage, ProtocolMessageType } from './adversaries/protocol-message.js';
 export type { PaymentsSchema } from './datasets/generate.js';
-export type { DecisionAdversary } from './decisions/adversaries.js';
-export {
-  type SimulateDecisionOptions,
-  type SimulatedDecision,
-  type SimulatedVoter,
-  simulateDecision,
-} from './decisions/simulate-decision.js';
-export { simulateMatching } from './matching/simulate-matching.js';
-export type {
-  MatchingAdversary,
-  SimulatedMatching,
-  SimulatedParty,
-  SimulateMatchingOptions,
-} from './matching/types.js';
 export type { Instability, NetworkModel, Partition } from './network/network.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
 export { type GenerateDatasetsOptions, generateDatasets } from './run/generate-datasets.js';

@@ -19,7 +19,7 @@ import {
 import { isUrl, type Location, locate, stemOf } from './locate.js';
 import type { SchemaFile } from './schema-file.js';
 import type { ColumnSummary } from './table/column-summary.js';
-import type { BadRow } from './table/table-error.js';
+import type { BadRow } from './table-error.js';
 
 /** A bank's input file and its dialect. */
 export interface TableFile {

@@ -8,8 +8,8 @@ import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
 import { AMOUNT_SCALE } from './readers/bank-statements/bank-statement.js';
 import type { Source } from './source.js';
 import { sourceError } from './source-error.js';
+import type { ClosingBalance } from './source-row.js';
 import { BookBuilder } from './table/book-builder.js';
-import type { ClosingBalance } from './table/source-row.js';
 import { type TableFindings, TableLoader } from './table/table-loader.js';
 
 /** The maximum number of rows of a book. All of them are held in memory. */

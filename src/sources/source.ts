@@ -1,6 +1,6 @@
 import type { Schema } from '../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
-import type { SourceRow, TableInfo } from './table/source-row.js';
+import type { SourceRow, TableInfo } from './source-row.js';
 import { type ReadTable, TableLoader } from './table/table-loader.js';
 
 /**

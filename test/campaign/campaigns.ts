@@ -1,6 +1,6 @@
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { MIN_COVERAGE, runBarrier } from './barrier/run.js';
 import { type BarrierScenario, drawBarrierScenario, smallerBarrierScenarios } from './barrier/scenario.js';
 import type { Campaign } from './campaign.js';

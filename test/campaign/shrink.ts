@@ -1,4 +1,4 @@
-import { maxFaults } from '../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../src/consortium/manifest/quorum.js';
 import type { ConsensusScenario } from './consensus/scenario.js';
 import type { Scenario } from './epochs/scenario.js';
 

@@ -24,21 +24,21 @@ export const BOUNDS: readonly Bound[] = [
   {
     resource: 'A fragment',
     bound: 'The longest payload divided by q − f.',
-    code: { 'src/protocol/dispersal/slice-header.ts': ['maxFragment'] },
+    code: { 'src/protocol/slices/slice-header.ts': ['maxFragment'] },
   },
   {
     resource: 'Slices',
     bound: 'One dispersal for each dealer and draft of the view, with a payload of at most 2^24 bytes.',
     code: {
       'src/protocol/dispersal/slice-store.ts': ['SliceStore'],
-      'src/protocol/dispersal/slice-payload.ts': ['payloadLimit'],
-      'src/protocol/config/payload-size.ts': ['MAX_PAYLOAD'],
+      'src/protocol/slices/slice-payload.ts': ['payloadLimit'],
+      'src/consortium/manifest/payload-size.ts': ['MAX_PAYLOAD'],
     },
   },
   {
     resource: 'Lists of slices in a proposal',
     bound: '256 × 256 entries.',
-    code: { 'src/protocol/proposal/attestations.ts': ['attestationsCodec'] },
+    code: { 'src/protocol/draft/attestations.ts': ['attestationsCodec'] },
   },
   {
     resource: 'Inclusion requests',
@@ -77,7 +77,7 @@ export const BOUNDS: readonly Bound[] = [
     bound:
       'One piece against each bank, and 64 KiB in a seal. A bank that sends false evidence is not heard again.',
     code: {
-      'src/protocol/evidence/evidence-pool.ts': ['EvidencePool.onEvidence'],
+      'src/protocol/evidence-pool.ts': ['EvidencePool.onEvidence'],
       'src/protocol/evidence/format.ts': ['evidenceForSeal', 'surplusEvidence'],
     },
   },
@@ -94,12 +94,12 @@ export const BOUNDS: readonly Bound[] = [
   {
     resource: 'Timeouts',
     bound: 'The highest of each bank.',
-    code: { 'src/protocol/consensus/pacemaker.ts': ['TimeoutCollector'] },
+    code: { 'src/consortium/consensus/pacemaker.ts': ['TimeoutCollector'] },
   },
   {
     resource: 'Votes',
     bound: 'One for each bank, phase and slot.',
-    code: { 'src/protocol/consensus/voting.ts': ['VoteCollector', 'VotePool', 'VoteRouter'] },
+    code: { 'src/consortium/consensus/voting.ts': ['VoteCollector', 'VotePool', 'VoteRouter'] },
   },
   {
     resource: 'Votes on the result',
@@ -125,30 +125,30 @@ export const BOUNDS: readonly Bound[] = [
   {
     resource: 'The conflict table',
     bound: '(f + 2) × `differenceLimit` rows, and at most 2^19 rows and 2^25 bytes.',
-    code: { 'src/protocol/proposal/draft.ts': ['maxTableRows', 'MAX_TABLE_BYTES'] },
+    code: { 'src/protocol/draft/draft.ts': ['maxTableRows', 'MAX_TABLE_BYTES'] },
   },
   {
     resource: 'Records',
     bound: '65,536 bytes each, and 4,096 keys in a request.',
     code: {
-      'src/data/records/record.ts': ['MAX_RECORD_BYTES'],
+      'src/data/schema/record.ts': ['MAX_RECORD_BYTES'],
       'src/protocol/finalize/record-exchange.ts': ['RecordExchange'],
     },
   },
   {
     resource: 'View timers',
     bound: '28Δ, doubled at most ten times.',
-    code: { 'src/protocol/consensus/pacemaker.ts': ['deltaIn', 'viewLimit'] },
+    code: { 'src/consortium/consensus/pacemaker.ts': ['deltaIn', 'viewLimit'] },
   },
   {
     resource: 'Slots of a view',
     bound: 'Two for drafts, and f + 1 for the agreed slices.',
-    code: { 'src/protocol/signing/slot.ts': ['lastSlotIndex'] },
+    code: { 'src/consortium/signing/slot.ts': ['lastSlotIndex'] },
   },
   {
     resource: 'Data about a non-attesting bank',
     bound: '130 bytes, and 16 for each row that hides its version.',
-    code: { 'src/protocol/proposal/attestations.ts': ['nonAttesterCodec'] },
+    code: { 'src/protocol/draft/attestations.ts': ['nonAttesterCodec'] },
   },
   {
     resource: 'Finding k bad signatures among m',
@@ -158,25 +158,25 @@ export const BOUNDS: readonly Bound[] = [
   {
     resource: 'The log of matching',
     bound: 'One open period, and at most n + 16 seals.',
-    code: { 'src/matching/period/state.ts': ['PeriodState.addSeal'] },
+    code: { 'src/matching/core/period/state.ts': ['PeriodState.addSeal'] },
   },
   {
     resource: 'Verifications for closing a period',
     bound: 'At most n signatures and one certificate from each bank.',
-    code: { 'src/matching/period/machine.ts': ['periodMachine'] },
+    code: { 'src/matching/core/period/machine.ts': ['periodMachine'] },
   },
   {
     resource: 'Messages of a pair in matching',
     bound: 'At most three wait for their turn, each bounded by the offers. One retransmission in each tick.',
-    code: { 'src/matching/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#resend'] },
+    code: { 'src/matching/core/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#resend'] },
   },
   {
     resource: 'A row exchange',
     bound:
       'Eight messages, no more symbols than rows, and decompression in blocks up to the committed sizes.',
     code: {
-      'src/matching/exchange/row-exchange.ts': ['MAX_EXCHANGE_MESSAGES', 'maxExchangeMessageBytes'],
-      'src/matching/exchange/compression.ts': ['decompress'],
+      'src/matching/core/exchange/row-exchange.ts': ['MAX_EXCHANGE_MESSAGES', 'maxExchangeMessageBytes'],
+      'src/matching/core/exchange/compression.ts': ['decompress'],
     },
   },
 ];

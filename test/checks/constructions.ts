@@ -6,7 +6,7 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     name: 'Domain separation and framing for SHA-256 and HMAC, and all secrets derived with them',
     files: ['src/crypto/hashes/hash.ts'],
     testedAgainst: 'the framing written out a second time; properties',
-    tests: ['test/crypto/hashes/hash.test.ts', 'test/protocol/config/derivations.test.ts'],
+    tests: ['test/crypto/hashes/hash.test.ts', 'test/consortium/manifest/derivations.test.ts'],
   },
   {
     name: 'SipHash-2-4-128, in JavaScript and as a WebAssembly module that the source assembles',
@@ -44,9 +44,9 @@ export const CONSTRUCTIONS: readonly Construction[] = [
   },
   {
     name: 'Salted leaves of the data root and the result tree',
-    files: ['src/protocol/dispersal/own-data.ts', 'src/data/outcome/result-tree.ts'],
+    files: ['src/protocol/commitment/own-data.ts', 'src/data/outcome/result-tree.ts'],
     testedAgainst: 'properties',
-    tests: ['test/protocol/dispersal/own-data.test.ts', 'test/data/outcome/outcome-root.test.ts'],
+    tests: ['test/protocol/commitment/own-data.test.ts', 'test/data/outcome/outcome-root.test.ts'],
   },
   {
     name: 'The indexed Merkle tree of a base, with its salts',
@@ -150,13 +150,9 @@ export const CONSTRUCTIONS: readonly Construction[] = [
   },
   {
     name: 'Distributed key generation and resharing, with hashed ElGamal pads and complaints; its Schnorr and DLEQ proofs',
-    files: [
-      'src/protocol/oprf/dkg/dkg.ts',
-      'src/protocol/oprf/dkg/offer.ts',
-      'src/protocol/oprf/dkg/dleq.ts',
-    ],
+    files: ['src/consortium/dkg/dkg.ts', 'src/consortium/dkg/offer.ts', 'src/consortium/dkg/dleq.ts'],
     testedAgainst: 'properties and attacks',
-    tests: ['test/protocol/oprf/dkg/dkg.test.ts'],
+    tests: ['test/consortium/dkg/dkg.test.ts'],
   },
   {
     name: 'A keyed rateless IBLT, its decoder for untrusted symbols, and the estimator',
@@ -201,24 +197,24 @@ export const CONSTRUCTIONS: readonly Construction[] = [
   {
     name: 'Link keys endorsed by identity keys, in self-made certificates',
     files: [
-      'src/node/transport/credentials.ts',
-      'src/node/transport/certificate.ts',
-      'src/node/transport/link-endorsement.ts',
+      'src/host/transport/credentials.ts',
+      'src/host/transport/certificate.ts',
+      'src/host/transport/link-endorsement.ts',
     ],
     testedAgainst: "Node's TLS; attacks",
-    tests: ['test/node/transport/hostile.test.ts'],
+    tests: ['test/host/transport/hostile.test.ts'],
   },
   {
     name: 'Numbered pieces and connection cookies beneath TLS on a message pipe',
-    files: ['src/node/transport/pipe/'],
+    files: ['src/host/transport/pipe/'],
     testedAgainst: 'properties and a hostile relay',
-    tests: ['test/node/transport/pipe/'],
+    tests: ['test/host/transport/pipe/'],
   },
   {
     name: 'Keys encrypted under a key in a hardware token, with AES-GCM',
-    files: ['src/node/pkcs11/token.ts'],
+    files: ['src/host/pkcs11/token.ts'],
     testedAgainst: 'SoftHSM 2',
-    tests: ['test/node/pkcs11/open-bank.test.ts'],
+    tests: ['test/host/pkcs11/open-bank.test.ts'],
   },
   {
     name: 'Files of OPRF shares, encrypted under the vault key',

@@ -7,9 +7,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Every prepare vote, commit vote and timeout obeys the safety rules.',
       attack: 'Two values are decided.',
-      code: { 'src/protocol/consensus/safety.ts': ['Safety'] },
+      code: { 'src/consortium/consensus/safety.ts': ['Safety'] },
       tests: {
-        'test/protocol/consensus/safety.test.ts': [],
+        'test/consortium/consensus/safety.test.ts': [],
         'test/model/removals.test.ts': ['without one rule of consensus'],
       },
       mutations: [
@@ -27,30 +27,30 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A crash makes a bank vote twice.',
       code: {
         'src/protocol/wire/write-ahead-log.ts': ['WriteAheadLog'],
-        'src/protocol/consensus/safety.ts': ['Safety.updateLock'],
+        'src/consortium/consensus/safety.ts': ['Safety.updateLock'],
       },
       tests: {
         'test/protocol/wire/write-ahead-log.test.ts': [
           'is made in the step that puts its statement into the log',
           'refuses after a restart whatever it refused before',
         ],
-        'test/protocol/consensus/safety.test.ts': ['locks what it is given to before it is signed'],
+        'test/consortium/consensus/safety.test.ts': ['locks what it is given to before it is signed'],
       },
       mutations: ['vote-before-persist', 'vote-not-persisted', 'log-not-restored', 'lock-not-persisted'],
     },
     {
       rule: 'A quorum has ⌈(n + f + 1)/2⌉ banks.',
       attack: 'Two quorums share only Byzantine banks.',
-      code: { 'src/protocol/config/quorum.ts': ['quorum'] },
-      tests: { 'test/protocol/config/quorum.test.ts': [], 'test/model/removals.test.ts': [] },
+      code: { 'src/consortium/manifest/quorum.ts': ['quorum'] },
+      tests: { 'test/consortium/manifest/quorum.test.ts': [], 'test/model/removals.test.ts': [] },
       mutations: ['quorum-of-2f', 'quorum-of-half'],
     },
     {
       rule: "A certificate's signers, electorate and aggregate signature are verified.",
       attack: 'One bank passes for a quorum.',
-      code: { 'src/protocol/consensus/certificate.ts': ['verifyCertificate'] },
+      code: { 'src/consortium/consensus/certificate.ts': ['verifyCertificate'] },
       tests: {
-        'test/protocol/consensus/certificate.test.ts': [
+        'test/consortium/consensus/certificate.test.ts': [
           'does not hold below a quorum, even of banks that all signed',
           'does not hold with any field altered',
         ],
@@ -60,9 +60,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A timeout certificate includes the prepare certificate of its highest slot.',
       attack: 'A leader hides a value that may be decided.',
-      code: { 'src/protocol/consensus/certificate.ts': ['verifyTimeoutCertificate'] },
+      code: { 'src/consortium/consensus/certificate.ts': ['verifyTimeoutCertificate'] },
       tests: {
-        'test/protocol/consensus/certificate.test.ts': [
+        'test/consortium/consensus/certificate.test.ts': [
           'does not hold without the certificate it speaks of, or with a lower or a forged one',
         ],
       },
@@ -71,8 +71,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Every signature covers the type, epoch, slot and consortium.',
       attack: 'A signature is replayed elsewhere.',
-      code: { 'src/protocol/signing/statement.ts': ['statementDigest'] },
-      tests: { 'test/protocol/signing/statement.test.ts': [] },
+      code: { 'src/consortium/signing/statement.ts': ['statementDigest'] },
+      tests: { 'test/consortium/signing/statement.test.ts': [] },
       mutations: ['phase-not-signed', 'epoch-not-signed', 'consortium-not-signed'],
     },
     {
@@ -104,7 +104,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Two manifests are in force at once.',
       code: { 'src/protocol/wire/write-ahead-log.ts': ['WriteAheadLog', 'MAX_RECONFIGURATION_LEAD'] },
       tests: {
-        'test/protocol/reconfiguration/reconfiguration.test.ts': ['a bank that lost its log'],
+        'test/consortium/reconfiguration/reconfiguration.test.ts': ['a bank that lost its log'],
         'test/protocol/wire/write-ahead-log.test.ts': [
           'of a reconfiguration is the last one from its epoch on',
           'of a reconfiguration is made again only after the epochs for which one may have been lost with a log',
@@ -117,7 +117,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A value is attested by a quorum of inputs, or was prepared before.',
       attack: 'A leader has contents decided that nobody checked.',
       code: {
-        'src/protocol/consensus/safety.ts': ['Safety.prepare'],
+        'src/consortium/consensus/safety.ts': ['Safety.prepare'],
         'src/protocol/proposal/view.ts': ['View'],
       },
       tests: {
@@ -130,7 +130,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A pair result has effect only if the statements of both banks name it.',
       attack: 'A row is closed at one bank and open at the other.',
-      code: { 'src/matching/period/statement.ts': ['isConfirmed'] },
+      code: { 'src/matching/core/period/statement.ts': ['isConfirmed'] },
       tests: {},
       mutations: ['matching-one-statement-confirms'],
     },
@@ -139,9 +139,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'In matching, a bank accepts one offer and signs one result for each pair and period.',
       attack: 'A counterparty fits its rows to the other’s, or obtains two results.',
-      code: { 'src/matching/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#signedBefore'] },
+      code: { 'src/matching/core/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#signedBefore'] },
       tests: {
-        'test/matching/pair/session.test.ts': [
+        'test/matching/core/pair/session.test.ts': [
           'cannot replace its offer once it has seen the seed, even across a crash',
           'signs no second result if its records give another',
         ],
@@ -151,8 +151,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Two banks match only if their offers name the same last confirmed result.',
       attack: 'A row is matched twice.',
-      code: { 'src/matching/pair/session.ts': ['PairSession.#onOffer'] },
-      tests: { 'test/matching/pair/session.test.ts': ['banks that disagree on the last confirmed result'] },
+      code: { 'src/matching/core/pair/session.ts': ['PairSession.#onOffer'] },
+      tests: {
+        'test/matching/core/pair/session.test.ts': ['banks that disagree on the last confirmed result'],
+      },
       mutations: [],
     },
     {
@@ -165,8 +167,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A receipt for a match needs a result that both banks signed and stated in the seal.',
       attack: 'A result without effect, or one signed later, passes for a confirmed one.',
-      code: { 'src/matching/receipt.ts': ['checkMatchReceipt', 'confirms'] },
-      tests: { 'test/matching/receipt.test.ts': ['a forged receipt'] },
+      code: { 'src/matching/core/receipt.ts': ['checkMatchReceipt', 'confirms'] },
+      tests: { 'test/matching/core/receipt.test.ts': ['a forged receipt'] },
       mutations: [],
     },
     {
@@ -201,7 +203,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: "A bank's first commitment is remembered, whichever message carried it.",
       attack: 'A bank commits to other data in every view without being accused.',
-      code: { 'src/protocol/evidence/equivocation-detector.ts': ['EquivocationDetector.observe'] },
+      code: { 'src/consortium/signing/equivocation-detector.ts': ['EquivocationDetector.observe'] },
       tests: {
         'test/sim/adversaries/two-commitments.test.ts': [],
         'test/protocol/evidence/two-commitments.test.ts': [],
@@ -250,7 +252,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'In matching, a bank accepts only rows that open the commitment.',
       attack: 'A counterparty changes its rows after it has seen the seed.',
-      code: { 'src/matching/exchange/row-exchange.ts': ['RowExchange.#checked'] },
+      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#checked'] },
       tests: {},
       mutations: ['matching-rows-unchecked'],
     },
@@ -339,23 +341,23 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A dispersal opens to different payloads at different banks.',
       code: { 'src/crypto/slices/open.ts': ['open'] },
       tests: {
-        'test/protocol/dispersal/slice-check.test.ts': ['of no codeword open to nothing, whichever are used'],
+        'test/protocol/slices/slice-check.test.ts': ['of no codeword open to nothing, whichever are used'],
       },
       mutations: ['code-not-checked-again'],
     },
     {
       rule: "A dispersal's shape, degree and statistics commitment are checked.",
       attack: "A dealer's slices open to fewer banks, or share other statistics than it committed to.",
-      code: { 'src/protocol/dispersal/slice-check.ts': ['acceptSlices'] },
-      tests: { 'test/protocol/dispersal/slice-check.test.ts': ['a header'] },
+      code: { 'src/protocol/slices/slice-check.ts': ['acceptSlices'] },
+      tests: { 'test/protocol/slices/slice-check.test.ts': ['a header'] },
       mutations: ['share-unchecked'],
     },
     {
       rule: 'Opened records must match the claims in the header.',
       attack: 'A dealer opens other versions than its column lists.',
-      code: { 'src/protocol/dispersal/slice-payload.ts': ['checkPayload'] },
+      code: { 'src/protocol/slices/slice-payload.ts': ['checkPayload'] },
       tests: {
-        'test/protocol/dispersal/slice-check.test.ts': [
+        'test/protocol/slices/slice-check.test.ts': [
           'show a record in another version than claimed as the contradiction it is',
         ],
       },
@@ -364,7 +366,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Agreed slices and summed dealers need a quorum of lists.',
       attack: 'Byzantine banks remove a dealer, or add one whose slices too few banks hold.',
-      code: { 'src/protocol/proposal/draft.ts': ['agreedFrom'] },
+      code: { 'src/protocol/draft/draft.ts': ['agreedFrom'] },
       tests: {
         'test/protocol/proposal/draft-value.test.ts': ['what is agreed of lists that differ'],
         'test/model/slices.test.ts': [],
@@ -381,7 +383,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A commitment names the base that the previous seal prescribes.',
       attack: 'A bank is counted for rows that it never compared.',
-      code: { 'src/protocol/proposal/commitment.ts': [], 'src/protocol/seal/sealed-epoch.ts': ['baseAfter'] },
+      code: {
+        'src/protocol/commitment/commitment.ts': [],
+        'src/protocol/seal/sealed-epoch.ts': ['baseAfter'],
+      },
       tests: {
         'test/protocol/incremental-epochs.test.ts': ['if its commitment names another base'],
         'test/model/base.test.ts': [],
@@ -412,7 +417,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: "A claim names a live row of the base, and opens to another record with that row's key.",
       attack: 'A record enters the table under another key, or twice.',
-      code: { 'src/data/base/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
+      code: { 'src/data/sketch/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
       tests: { 'test/protocol/incremental-epochs.test.ts': ['take no key of the base for a new one'] },
       mutations: [
         'dead-row-in-sketch',
@@ -478,7 +483,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Under `private`, no statistics are opened by default.',
       attack: 'A member subtracts totals to isolate a bank or a value.',
-      code: { 'src/protocol/config/parameters.ts': ['defaultStatistics'] },
+      code: { 'src/consortium/manifest/parameters.ts': ['defaultStatistics'] },
       tests: {
         'test/sim/confidentiality/private-profile.test.ts': [
           'to a member that subtracts two epochs',
@@ -506,9 +511,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: "Claims that never open lower a bank's rate limit.",
       attack: 'A Byzantine bank causes the same work in every epoch at no cost.',
-      code: { 'src/protocol/config/chain.ts': ['nextChain'] },
+      code: { 'src/consortium/manifest/chain.ts': ['nextChain'] },
       tests: {
-        'test/protocol/config/chain.test.ts': ['owe as many records'],
+        'test/consortium/manifest/chain.test.ts': ['owe as many records'],
         'test/sim/adversaries/disclosure.test.ts': ['has so much less of its rate limit'],
       },
       mutations: ['penalties-forgotten'],
@@ -523,9 +528,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A bank forwards new evidence to the next f + 1 banks.',
       attack: 'A Byzantine bank shows its fault to one bank only, so that no seal records it.',
-      code: { 'src/protocol/evidence/evidence-pool.ts': ['EvidencePool.onEvidence'] },
+      code: { 'src/protocol/evidence-pool.ts': ['EvidencePool.onEvidence'] },
       tests: {
-        'test/protocol/evidence/evidence-pool.test.ts': [
+        'test/protocol/evidence-pool.test.ts': [
           'a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it',
         ],
       },
@@ -534,7 +539,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'An invalid signature does not displace a valid one on the same statement.',
       attack: 'A double vote hides behind a badly signed first vote.',
-      code: { 'src/protocol/evidence/equivocation-detector.ts': ['EquivocationDetector.observe'] },
+      code: { 'src/consortium/signing/equivocation-detector.ts': ['EquivocationDetector.observe'] },
       tests: {
         'test/protocol/evidence/evidence.test.ts': [
           'proves a double vote though the first vote came with a signature that does not hold, before it came with one',
@@ -559,8 +564,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A proposal needs the attestations of a quorum.',
       attack: 'A leader and its accomplices attest a draft alone.',
-      code: { 'src/protocol/proposal/attestations.ts': ['verifyAttestations'] },
-      tests: { 'test/protocol/proposal/attestations.test.ts': ['by fewer inputs than a quorum are refused'] },
+      code: { 'src/protocol/draft/attestations.ts': ['verifyAttestations'] },
+      tests: { 'test/protocol/draft/attestations.test.ts': ['by fewer inputs than a quorum are refused'] },
       mutations: [],
     },
     {
@@ -607,7 +612,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A bank with two keys under one id attests nothing.',
       attack: 'A leader plants colliding keys in honest datasets.',
       code: {
-        'src/protocol/dispersal/keyed-claims.ts': ['KeyedClaims.colliding'],
+        'src/protocol/commitment/keyed-claims.ts': ['KeyedClaims.colliding'],
         'src/protocol/proposal/draft-checks.ts': ['checkDraft'],
       },
       tests: { 'test/protocol/attacks/colliding-ids.test.ts': [] },
@@ -625,7 +630,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: "A forged list displaces a bank's own.",
       code: {
         'src/protocol/proposal/waits.ts': ['AcknowledgementTracker.add'],
-        'src/protocol/proposal/attestations.ts': ['verifyAcknowledgement'],
+        'src/protocol/draft/attestations.ts': ['verifyAcknowledgement'],
       },
       tests: {
         'test/protocol/proposal/acknowledgements.test.ts': ['with acknowledgements that their banks signed'],
@@ -655,10 +660,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader includes banks by request until Byzantine attestations suffice.',
       code: {
         'src/protocol/proposal/draft-checks.ts': ['checkDraft'],
-        'src/protocol/proposal/attestations.ts': ['verifyAttestations'],
+        'src/protocol/draft/attestations.ts': ['verifyAttestations'],
       },
       tests: {
-        'test/protocol/proposal/attestations.test.ts': [],
+        'test/protocol/draft/attestations.test.ts': [],
         'test/protocol/proposal/draft-checks.test.ts': [],
       },
       mutations: [],
@@ -703,7 +708,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: "A leader misstates an honest bank's column and withholds the draft from it.",
       code: {
         'src/protocol/proposal/draft-checks.ts': ['matchesSignedColumn'],
-        'src/protocol/proposal/attestations.ts': ['verifyNonAttester'],
+        'src/protocol/draft/attestations.ts': ['verifyNonAttester'],
       },
       tests: {
         'test/protocol/proposal/non-attesters.test.ts': ['the column of an input that attests nothing'],
@@ -738,8 +743,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A period closes only on a quorum, whose honest banks carry the missing statements.',
       attack: 'Byzantine banks or a leader leave honest pairs unconfirmed.',
       code: {
-        'src/matching/period/state.ts': ['isClosed'],
-        'src/matching/period/sealer.ts': ['Sealer.relay'],
+        'src/matching/core/period/state.ts': ['isClosed'],
+        'src/matching/core/period/sealer.ts': ['Sealer.relay'],
       },
       tests: {},
       mutations: ['matching-closed-by-one', 'matching-relayed-unsigned', 'matching-statement-not-relayed'],
@@ -749,9 +754,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A view has a fixed time limit, which does not double before view f + 1.',
       attack: 'A leader proposes again just before each slot ends.',
-      code: { 'src/protocol/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
+      code: { 'src/consortium/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
       tests: {
-        'test/protocol/consensus/timeouts.test.ts': ['the times of a view'],
+        'test/consortium/consensus/timeouts.test.ts': ['the times of a view'],
         'test/sim/adversaries/slow-leaders.test.ts': [],
       },
       mutations: ['view-without-limit', 'doubling-from-the-first-view'],
@@ -760,10 +765,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A view without a new-view message ends after 3Δ.',
       attack: "A crashed leader costs a whole view's time.",
       code: {
-        'src/protocol/consensus/pacemaker.ts': ['newViewTimeout'],
-        'src/protocol/consensus/consensus.ts': ['Consensus.onLeaderAlive'],
+        'src/consortium/consensus/pacemaker.ts': ['newViewTimeout'],
+        'src/consortium/consensus/consensus.ts': ['Consensus.onLeaderAlive'],
       },
-      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['is waited for 3Δ'] },
+      tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['is waited for 3Δ'] },
       mutations: ['new-view-wait-too-long', 'new-view-wait-too-short', 'new-view-does-not-extend-wait'],
     },
     {
@@ -776,15 +781,15 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A certificate formed from broadcast votes needs a quorum.',
       attack: 'One Byzantine bank locks the others.',
-      code: { 'src/protocol/consensus/voting.ts': ['VotePool'] },
-      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['a pool of votes'] },
+      code: { 'src/consortium/consensus/voting.ts': ['VotePool'] },
+      tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['a pool of votes'] },
       mutations: ['pool-of-2f', 'electorate-below-quorum'],
     },
     {
       rule: 'Only final votes are broadcast, once, and the leader is told of certificates.',
       attack: "Byzantine banks lock a bank without the leader's knowledge.",
-      code: { 'src/protocol/consensus/voting.ts': ['VoteRouter'] },
-      tests: { 'test/protocol/consensus/votes-to-all.test.ts': ['where votes go to all'] },
+      code: { 'src/consortium/consensus/voting.ts': ['VoteRouter'] },
+      tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['where votes go to all'] },
       mutations: ['vote-for-each-certificate'],
     },
     {
@@ -815,7 +820,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A leader counts no votes for a replaced proposal, and replaces nothing certified.',
       attack: 'Honest banks are split between two proposals of an honest leader.',
-      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.propose', 'Consensus.certified'] },
+      code: { 'src/consortium/consensus/consensus.ts': ['Consensus.propose', 'Consensus.certified'] },
       tests: {
         'test/protocol/attacks/attacks-inclusion.test.ts': [
           'a Byzantine bank that has an honest leader propose two things at once',
@@ -857,18 +862,20 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A bank joins a timeout only after f + 1 others.',
       attack: 'One Byzantine bank forces view changes.',
-      code: { 'src/protocol/consensus/pacemaker.ts': ['TimeoutCollector.joinable'] },
+      code: { 'src/consortium/consensus/pacemaker.ts': ['TimeoutCollector.joinable'] },
       tests: {
-        'test/protocol/consensus/timeouts.test.ts': ['lets nobody join a view that f banks alone gave up on'],
+        'test/consortium/consensus/timeouts.test.ts': [
+          'lets nobody join a view that f banks alone gave up on',
+        ],
       },
       mutations: ['one-timeout-joined', 'lower-timeout-kept'],
     },
     {
       rule: 'Timeouts are repeated, with the certificate of the current view.',
       attack: 'A lost message or a restart leaves banks in different views.',
-      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onTimer'] },
+      code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onTimer'] },
       tests: {
-        'test/protocol/consensus/restart-view.test.ts': [],
+        'test/consortium/consensus/restart-view.test.ts': [],
         'test/protocol/attacks/attacks.test.ts': [
           'does not part views for good: who says a timeout again shows how it came into its view',
         ],
@@ -878,7 +885,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A slot reported in a timeout needs its certificate.',
       attack: 'An invented high slot spoils every timeout certificate.',
-      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onTimeout'] },
+      code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onTimeout'] },
       tests: {
         'test/protocol/attacks/attacks.test.ts': [
           'cannot spoil timeout certificates with a high slot it has no certificate of',
@@ -889,8 +896,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: "The leader's timeout certificate replaces a bank's own.",
       attack: 'Banks with different certificates cannot vote alike.',
-      code: { 'src/protocol/consensus/consensus.ts': ['Consensus.onJustification'] },
-      tests: { 'test/protocol/consensus/second-justification.test.ts': [] },
+      code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onJustification'] },
+      tests: { 'test/consortium/consensus/second-justification.test.ts': [] },
       mutations: ['second-justification-ignored'],
     },
     {
@@ -903,8 +910,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Any q − f fragments rebuild a dispersal.',
       attack: 'Byzantine banks list a dispersal and then withhold their slices.',
-      code: { 'src/protocol/dispersal/slice-check.ts': ['acceptSlices'] },
-      tests: { 'test/protocol/dispersal/slice-check.test.ts': ['the shape of a dispersal'] },
+      code: { 'src/protocol/slices/slice-check.ts': ['acceptSlices'] },
+      tests: { 'test/protocol/slices/slice-check.test.ts': ['the shape of a dispersal'] },
       mutations: ['n-minus-2f-fragments'],
     },
     {
@@ -981,9 +988,9 @@ export const REDUNDANT_CHECKS: readonly RedundantCheck[] = [
   {
     rule: 'A timeout is never replaced by one of a lower view.',
     coveredBy: 'Each bank repeats its latest timeout every 12Δ.',
-    code: { 'src/protocol/consensus/pacemaker.ts': ['TimeoutCollector.add'] },
+    code: { 'src/consortium/consensus/pacemaker.ts': ['TimeoutCollector.add'] },
     tests: {
-      'test/protocol/consensus/timeouts.test.ts': ['counts a bank for the highest view it gave up on'],
+      'test/consortium/consensus/timeouts.test.ts': ['counts a bank for the highest view it gave up on'],
     },
   },
 ];

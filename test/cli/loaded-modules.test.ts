@@ -36,7 +36,8 @@ function loadedBy(...args: string[]): string[] {
   return urls.filter((url) => url.startsWith(dist)).map((url) => url.slice(dist.length));
 }
 
-const simulatorIn = (files: readonly string[]): string[] => files.filter((file) => file.startsWith('sim/'));
+const simulatorIn = (files: readonly string[]): string[] =>
+  files.filter((file) => file.split('/').includes('sim'));
 
 describe('the command line', () => {
   it.each(['--version', '--help'])('loads no command and almost none of the library for %s', (option) => {
@@ -45,7 +46,7 @@ describe('the command line', () => {
       'cli/program.js',
       'crypto/encoding/error.js',
       'report/terminal/failure.js',
-      'report/terminal/printable.js',
+      'report/text/printable.js',
       'system/errors.js',
     ]);
   });

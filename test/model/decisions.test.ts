@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { enterAttempt } from '../../src/replication/decisions/lock.js';
+import { enterAttempt } from '../../src/replication/core/decisions/lock.js';
 import { IS_LONG } from '../sweep.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 

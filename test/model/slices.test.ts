@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { quorum } from '../../src/protocol/config/quorum.js';
+import { quorum } from '../../src/consortium/manifest/quorum.js';
 import { checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 

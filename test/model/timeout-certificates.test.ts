@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { Bls, ProvenKey } from '../../src/crypto/bls/bls.js';
-import { toHex } from '../../src/crypto/encoding/bytes.js';
 import {
   type QuorumCertificate,
   type TimeoutCertificate,
   verifyTimeoutCertificate,
-} from '../../src/protocol/consensus/certificate.js';
-import type { Slot } from '../../src/protocol/signing/slot.js';
-import { statementDigest } from '../../src/protocol/signing/statement.js';
-import type { Suite } from '../../src/protocol/signing/suite.js';
+} from '../../src/consortium/consensus/certificate.js';
+import type { Slot } from '../../src/consortium/signing/slot.js';
+import { statementDigest } from '../../src/consortium/signing/statement.js';
+import type { Suite } from '../../src/consortium/signing/suite.js';
+import type { Bls, ProvenKey } from '../../src/crypto/bls/bls.js';
+import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { consortium } from '../protocol/fixtures/network.js';
 import { BankMachine, type BankState } from './consensus/bank-machine.js';
 import { Space } from './consensus/bounds.js';

@@ -23,7 +23,7 @@ describe('the mutations', () => {
     ['is missing', 'no such code', '0 times'],
     ['is ambiguous', 'export function', /[2-9] times/],
   ])('do not apply if the code to replace %s', (_, find, message) => {
-    const edits = [{ file: 'protocol/config/quorum.ts', find, replace: '' }];
+    const edits = [{ file: 'consortium/manifest/quorum.ts', find, replace: '' }];
     expect(() => applyMutation({ edits })).toThrow(message);
   });
 

@@ -27,7 +27,7 @@ const SCRIPTED = {
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
-  'decision-host': '../node/replication/decision-attacks.ts',
+  'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
   'oprf-node': '../node/oprf/attacks.ts',
   restart: '../node/restart-attacks.ts',

@@ -1,9 +1,10 @@
 // Builds the simulator scenarios of a mutation from its settings and a seed.
+
+import { maxFaults } from '../../src/consortium/manifest/quorum.js';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
-import { maxFaults } from '../../src/protocol/config/quorum.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import type { CrashPoint } from '../../src/sim/hosts/process.js';
 import type { Partition } from '../../src/sim/network/network.js';
 import { ConsensusCampaign } from '../campaign/consensus/run.js';

@@ -1,4 +1,4 @@
-import { Node } from '../../src/node/host/node.js';
+import { Node } from '../../src/node/epochs/node.js';
 import { consortium, sampleDataset } from '../protocol/fixtures/network.js';
 
 /** What the process of a bank says to the one that started it. */

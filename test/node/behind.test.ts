@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { Disk } from '../host/storage/disk.js';
 import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { Disk } from './storage/disk.js';
 
 /** Misses the seal of epoch 0. */
 const BEHIND = 2;

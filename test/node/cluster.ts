@@ -1,11 +1,11 @@
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import type { Clock } from '../../src/host/clock.js';
-import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
-import { Node, type NodeOptions } from '../../src/node/host/node.js';
-import type { Transport } from '../../src/node/host/transport.js';
-import type { FileSystem } from '../../src/node/storage/file-system.js';
-import type { ProcessIdentity } from '../../src/node/storage/processes.js';
+import type { FileSystem } from '../../src/host/storage/file-system.js';
+import type { ProcessIdentity } from '../../src/host/storage/processes.js';
+import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
+import type { Transport } from '../../src/host/transport/transport.js';
+import { Node, type NodeOptions } from '../../src/node/epochs/node.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';

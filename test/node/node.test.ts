@@ -2,23 +2,21 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { assembleReconfiguration } from '../../src/consortium/reconfiguration/reconfiguration.js';
+import { REPEATABLE } from '../../src/consortium/signing/statement.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { Node } from '../../src/node/host/node.js';
+import { Node } from '../../src/node/epochs/node.js';
 import { BankStore } from '../../src/node/storage/store.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
-import {
-  assembleReconfiguration,
-  ConfigurationHistory,
-} from '../../src/protocol/reconfiguration/reconfiguration.js';
-import { REPEATABLE } from '../../src/protocol/signing/statement.js';
+import { ConfigurationHistory } from '../../src/protocol/seal/configuration-history.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
+import { Disk, systemError } from '../host/storage/disk.js';
 import { consortium, type Fixture, type Packet, sampleDataset } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { Cluster } from './cluster.js';
-import { Disk, systemError } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

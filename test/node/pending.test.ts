@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
-import { Node } from '../../src/node/host/node.js';
+import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
+import { Node } from '../../src/node/epochs/node.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
+import { Disk } from '../host/storage/disk.js';
 import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
-import { Disk } from './storage/disk.js';
 
 it('a node begins no epoch that its host did not ask for', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });

@@ -1,16 +1,16 @@
 // Restarts of real nodes in the middle of an epoch. Tests run these, and so do the mutation tests.
 
 import { ok, deepStrictEqual as same } from 'node:assert';
+import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { DeviceError } from '../../src/crypto/encoding/error.js';
 import { BankSecrets } from '../../src/crypto/keys/keys.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
-import { genesisChain } from '../../src/protocol/config/chain.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { signaturesIn } from '../../src/sim/invariants/equivocation.js';
+import { Disk } from '../host/storage/disk.js';
 import { consortium, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { Disk } from './storage/disk.js';
 
 const fixture = await consortium(4, 1, { votes: 'leader' });
 const ALL = [0, 1, 2, 3];

@@ -9,10 +9,10 @@ import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { sealJson } from '../../src/report/text/seal.js';
+import { Disk } from '../host/storage/disk.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, DELTA, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { Disk } from './storage/disk.js';
 
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const ALL = [0, 1, 2, 3];

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { lingerMs, type WaitOptions } from '../../src/node/host/wait.js';
-import type { Manifest } from '../../src/protocol/config/manifest.js';
+import { lingerMs, type WaitOptions } from '../../src/node/epochs/wait.js';
+import { Disk } from '../host/storage/disk.js';
 import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { Disk } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

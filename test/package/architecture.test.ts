@@ -15,7 +15,7 @@ describe('docs/explanation/architecture.md', () => {
     expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
-  it.each(['src', 'src/protocol'])('describes every folder of %s', (parent) => {
+  it.each(['src', 'src/consortium', 'src/protocol'])('describes every folder of %s', (parent) => {
     const folders = readdirSync(join(ROOT, parent), { withFileTypes: true }).filter((entry) =>
       entry.isDirectory(),
     );

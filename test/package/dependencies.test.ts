@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { reedSolomonModule } from '../../src/crypto/slices/reed-solomon-module.js';
-import { loadSuite } from '../../src/protocol/signing/load-suite.js';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 import { PACKAGE, runtimePackages } from './installed.js';

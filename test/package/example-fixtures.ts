@@ -1,8 +1,8 @@
 // The files and servers that some examples in docstrings take for granted.
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
-import { manifestDocument } from '../../src/protocol/seal/documents.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { spawned } from '../cli/built.js';
 import { EmbeddedWorld } from '../node/bank/embedded-world.js';

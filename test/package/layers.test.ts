@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../cli/built.js';
 
@@ -35,6 +35,33 @@ it.each([
 it('refuses a cycle of files', () => {
   const files = { 'data/a.ts': "import './b.js';", 'data/b.ts': "import './a.js';" };
   expect(problemsIn(files)).toContain('cycle: data/a.ts → data/b.ts → data/a.ts');
+});
+
+it.each([
+  ['data/a', 'data/b'],
+  ['matching/core/a', 'matching/core/b'],
+  ['matching/node', 'node/bank'],
+])('refuses a cycle between the folders %s and %s, although no files form one', (first, second) => {
+  const importOf = (from: string, to: string) => `import '${posix.relative(from, to)}/used.js';`;
+  const files = {
+    [`${first}/user.ts`]: importOf(first, second),
+    [`${first}/used.ts`]: '',
+    [`${second}/user.ts`]: importOf(second, first),
+    [`${second}/used.ts`]: '',
+  };
+  expect(problemsIn(files)).toBe(`cycle: ${first} → ${second} → ${first}\n`);
+});
+
+it('lets the registration import a job, but not the service', () => {
+  const importedBy = (file: string) =>
+    problemsIn({ [file]: "import '../../matching/node/b.js';", 'matching/node/b.ts': '' });
+  expect(importedBy('node/jobs/a.ts')).toBe('');
+  expect(importedBy('node/service/a.ts')).toContain('must not know the job matching');
+});
+
+it('refuses an import of a job’s node by its core', () => {
+  const files = { 'matching/core/a.ts': "import '../node/b.js';", 'matching/node/b.ts': '' };
+  expect(problemsIn(files)).toContain('matching must not depend on node');
 });
 
 it('refuses a module of Node.js that the simulator reaches through another layer', () => {

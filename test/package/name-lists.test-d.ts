@@ -1,19 +1,22 @@
 // A public union of names is written out, so that editors and the reference show its members. The compiler checks that
 // the list behind it has no other name, and these tests that it lacks none.
 import { expectTypeOf, it } from 'vitest';
-import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
-import type { CALENDAR_NAMES, CalendarName } from '../../src/data/schema/matching/calendars.js';
-import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/open-items.js';
-import type { MATCH_KINDS, MatchKind } from '../../src/matching/types.js';
 import type {
   PROFILES,
   Profile,
   STATISTICS_MODES,
   StatisticsMode,
-} from '../../src/protocol/config/parameters.js';
-import type { CLASSIFICATIONS, Classification } from '../../src/protocol/config/roles.js';
-import type { DECISION_ADVERSARIES, DecisionAdversary } from '../../src/sim/decisions/adversaries.js';
-import type { MATCHING_ADVERSARIES, MatchingAdversary } from '../../src/sim/matching/types.js';
+} from '../../src/consortium/manifest/parameters.js';
+import type { CLASSIFICATIONS, Classification } from '../../src/consortium/manifest/roles.js';
+import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
+import type { CALENDAR_NAMES, CalendarName } from '../../src/data/schema/matching/calendars.js';
+import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/core/open-items.js';
+import type { MATCH_KINDS, MatchKind } from '../../src/matching/core/types.js';
+import type { MATCHING_ADVERSARIES, MatchingAdversary } from '../../src/matching/sim/types.js';
+import type {
+  DECISION_ADVERSARIES,
+  DecisionAdversary,
+} from '../../src/replication/sim/decisions/adversaries.js';
 import type { ENCODINGS, Encoding } from '../../src/sources/encodings/encodings.js';
 
 it('every list of names has all members of its public union', () => {

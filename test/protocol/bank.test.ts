@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { timeoutStatement } from '../../src/consortium/consensus/certificate.js';
+import { compareSlots } from '../../src/consortium/signing/slot.js';
+import { type Statement, statementDigest } from '../../src/consortium/signing/statement.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Bank } from '../../src/protocol/bank.js';
-import { timeoutStatement } from '../../src/protocol/consensus/certificate.js';
-import type { DraftProposal } from '../../src/protocol/proposal/draft.js';
-import { compareSlots } from '../../src/protocol/signing/slot.js';
-import { type Statement, statementDigest } from '../../src/protocol/signing/statement.js';
+import type { DraftProposal } from '../../src/protocol/draft/draft.js';
 import type { Effects, Input } from '../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../src/protocol/wire/messages.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { keyDigest } from '../../src/data/records/record.js';
+import { keyDigest } from '../../src/data/schema/record.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
-import { commitmentCodec } from '../../src/protocol/proposal/commitment.js';
+import { commitmentCodec } from '../../src/protocol/commitment/commitment.js';
 import { runAttacks } from '../mutation/attacks/runs.js';
 
 const attacks = await runAttacks();

@@ -3,7 +3,7 @@ import { sweepResult } from '../../src/report/model/sweep.js';
 import { sweepLines } from '../../src/report/sweep/lines.js';
 import { sweepPage } from '../../src/report/sweep/page.js';
 import { baselineFindings, sweepCsv } from '../../src/report/sweep/words.js';
-import { paintFor } from '../../src/report/terminal/paint.js';
+import { paintFor } from '../../src/report/text/paint.js';
 import { sampleRow, sampleSweep } from './sample-sweep.js';
 
 const plain = paintFor(process.stdout, { NO_COLOR: '1' });

@@ -1,11 +1,11 @@
 import { pbkdf2Sync } from 'node:crypto';
 import type * as bip39 from '@scure/bip39';
 import { vi } from 'vitest';
+import type { Suite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/load.js';
 import type * as secrets from '../../src/protocol/local/dry-run-secrets.js';
 import type * as suites from '../../src/protocol/local/memoised-suite.js';
-import type { Suite } from '../../src/protocol/signing/suite.js';
 
 // Memoises the cryptography of simulations. A small simulation spends most of its time making keys, proving
 // their possession, signing and verifying. The same seed gives the same keys, and these operations are pure

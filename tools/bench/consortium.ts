@@ -1,10 +1,10 @@
+import { genesisCommitment, Manifest, manifestDigest } from '../../src/consortium/manifest/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../src/consortium/manifest/parameters.js';
+import type { Suite } from '../../src/consortium/signing/suite.js';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import { BankSecrets, publicKeys } from '../../src/crypto/keys/keys.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
-import { genesisCommitment, Manifest, manifestDigest } from '../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
-import type { Suite } from '../../src/protocol/signing/suite.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 
 /** A consortium whose secrets are known. */

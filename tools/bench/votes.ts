@@ -1,10 +1,14 @@
+import {
+  type Ballot,
+  ballotStatement,
+  verifyCertificate,
+} from '../../src/consortium/consensus/certificate.js';
+import { statementDigest } from '../../src/consortium/signing/statement.js';
+import type { Suite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import { SignatureCollector } from '../../src/crypto/bls/certificate.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { nobleBls } from '../../src/crypto/bls/noble.js';
-import { type Ballot, ballotStatement, verifyCertificate } from '../../src/protocol/consensus/certificate.js';
-import { statementDigest } from '../../src/protocol/signing/statement.js';
-import type { Suite } from '../../src/protocol/signing/suite.js';
 import { type Consortium, createConsortium } from './consortium.js';
 import { quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';

@@ -5,12 +5,12 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { decodeFrame } from '../../dist/node/host/channels.js';
+import { nodeFileSystem } from '../../dist/host/storage/file-system.js';
+import { decodeFrame } from '../../dist/host/transport/channels.js';
+import { FrameReader, frameHeader } from '../../dist/host/transport/frames.js';
+import { Link } from '../../dist/host/transport/link.js';
+import { Peer } from '../../dist/host/transport/peer.js';
 import { OprfElementFile } from '../../dist/node/oprf/element-file.js';
-import { nodeFileSystem } from '../../dist/node/storage/file-system.js';
-import { FrameReader, frameHeader } from '../../dist/node/transport/frames.js';
-import { Link } from '../../dist/node/transport/link.js';
-import { Peer } from '../../dist/node/transport/peer.js';
 import { Bank } from '../../dist/protocol/bank.js';
 
 /** The descriptor of the pipe to the harness. Writes are synchronous, so a kill loses none. */

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
-import { tlsTransport } from '../../dist/node/transport/tls.js';
+import { tlsTransport } from '../../dist/host/transport/tls.js';
 import { drawKeys } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';

@@ -7,11 +7,11 @@
 // The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
 // an exception, or if they buffer too many unverified bytes from the Byzantine bank.
 import { parseArgs } from 'node:util';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';

@@ -7,6 +7,8 @@
 // attacks on what the attacker was sent. It exits 1 if the invariant checker reports a violation, or if under `private` an
 // attacker learns a record that the profile protects without having paid for the guess.
 import { parseArgs } from 'node:util';
+import type { Profile } from '../../src/consortium/manifest/parameters.js';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
@@ -16,19 +18,17 @@ import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
 import { claimsOf } from '../../src/data/base/claims.js';
-import { claimsRoot } from '../../src/data/base/numbered-claims.js';
 import { columnStatistics } from '../../src/data/records/statistics.js';
+import { claimsRoot } from '../../src/data/sketch/numbered-claims.js';
 import { Dataset, defineSchema } from '../../src/index.js';
-import type { Profile } from '../../src/protocol/config/parameters.js';
+import { draftSalt, saltedRoot } from '../../src/protocol/draft/draft.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { oprfCost } from '../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec } from '../../src/protocol/oprf/transcript.js';
-import { draftSalt, saltedRoot } from '../../src/protocol/proposal/draft.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../../src/protocol/seal/seal.js';
-import { defaultSuite } from '../../src/protocol/signing/suite.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { combineAdversaries } from '../../src/sim/adversaries/combine.js';

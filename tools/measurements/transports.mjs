@@ -9,7 +9,7 @@ import { secureTransport, tlsTransport } from '../../dist/node/index.js';
 import { importTypeScript } from '../import-typescript.mjs';
 
 const { testBanks } = await importTypeScript(
-  resolve(import.meta.dirname, '../../test/node/transport/conformance/test-banks.ts'),
+  resolve(import.meta.dirname, '../../test/host/transport/conformance/test-banks.ts'),
 );
 const { manifest, secrets } = await testBanks();
 const sockets = [];

@@ -10,9 +10,9 @@
 // and proves the others with the trapdoor of the development keys.
 
 import { parseArgs } from 'node:util';
+import { defaultSuite } from '../../dist/consortium/signing/suite.js';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../dist/protocol/signing/suite.js';
 import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
 import { simulationReport } from '../../dist/sim/run/generated-run.js';
 import { openProver } from '../../dist/zk/index.js';

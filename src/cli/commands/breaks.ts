@@ -1,9 +1,10 @@
 import { generateKeyPairSync } from 'node:crypto';
 import type { Command } from 'commander';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
-import { ownIndex } from '../../node/host/own-keys.js';
+import type { UnlockOptions } from '../../host/keys/keystore.js';
+import { ownIndex } from '../../node/epochs/own-keys.js';
 import { genesisConfiguration } from '../../node/jobs/registry.js';
-import type { UnlockOptions } from '../../node/keys/keystore.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node/ledger/export.js';
 import { readJsonAs } from '../../node/ledger/files.js';
@@ -14,9 +15,8 @@ import { type JournalAction, ledgerError, peopleShape, signedShape } from '../..
 import { ledgerOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { drawTable } from '../../report/terminal/layout.js';
+import { drawTable } from '../../report/text/layout.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';

@@ -2,7 +2,7 @@ import { constants } from 'node:os';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
+import { expectKeystore, type UnlockOptions } from '../../host/keys/keystore.js';
 import { readSetupFile } from '../../node/setup/bank-files.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import {

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { comparisonLines } from '../../report/comparison/lines.js';
-import { comparisonPage } from '../../report/comparison/page.js';
+import { comparisonLines } from '../../replication/report/comparison/lines.js';
+import { comparisonPage } from '../../replication/report/comparison/page.js';
+import { compare } from '../../replication/sim/comparison/compare.js';
+import { FAULTS } from '../../replication/sim/comparison/faults.js';
 import { labelledLines } from '../../report/text/facts.js';
 import { isSound } from '../../report/text/findings.js';
-import { compare } from '../../sim/comparison/compare.js';
-import { FAULTS } from '../../sim/comparison/faults.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { commandLine, names, wholeNumber } from '../options.js';
 import { printPage, warn } from '../output.js';

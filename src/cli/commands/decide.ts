@@ -1,24 +1,24 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { manifestDocument } from '../../protocol/seal/documents.js';
-import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
-import { decisionDocument } from '../../replication/decisions/document.js';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import { DECISION_TIMEOUT_MS } from '../../replication/core/decisions/decision.js';
+import { decisionDocument } from '../../replication/core/decisions/document.js';
 import {
   byzantineRule,
   MAX_ROUNDS,
   MIN_ROUNDS,
   quorumRule,
   raftRule,
-} from '../../replication/decisions/terms.js';
-import type { DecisionOutcome } from '../../replication/decisions/types.js';
-import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
-import { jsonText } from '../../report/files/formats.js';
-import type { Paint } from '../../report/terminal/paint.js';
-import { decisionFacts, decisionHeadline } from '../../report/text/decision.js';
+} from '../../replication/core/decisions/terms.js';
+import type { DecisionOutcome } from '../../replication/core/decisions/types.js';
+import { DECISION_CHOICES } from '../../replication/core/decisions/votes.js';
+import { decisionFacts, decisionHeadline } from '../../replication/report/decision.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../replication/sim/decisions/adversaries.js';
+import type { SimulatedDecision, SimulatedVoter } from '../../replication/sim/decisions/simulate-decision.js';
+import { simulateDecision } from '../../replication/sim/decisions/simulate-decision.js';
 import { DRY_RUN_FACT, headlinePage } from '../../report/text/facts.js';
+import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/adversaries.js';
-import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
-import { simulateDecision } from '../../sim/decisions/simulate-decision.js';
+import type { Paint } from '../../report/text/paint.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, writeDirectory } from '../../system/output.js';

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { countRows } from '../../data/outcome/result.js';
@@ -15,11 +17,10 @@ import {
   readManifestFile,
 } from '../../node/service/reconfiguration.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
-import { manifestDocument, readSeal, sealDocument } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
-import { outcomeFiles } from '../../report/files/outcome-files.js';
+import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { SIGNERS_FILE, signersPathOf, wholeTableFiles } from '../../report/files/tree-file.js';
+import { outcomeFiles } from '../../report/outcome-files.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { counted } from '../../report/text/numbers.js';
 import { inputError } from '../../system/errors.js';

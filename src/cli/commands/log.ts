@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { BankStore } from '../../node/storage/store.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
-import { readManifest } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { printLines } from '../output.js';

@@ -1,5 +1,19 @@
 import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
+import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
+import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { privacyNotice } from '../../consortium/manifest/profile.js';
+import { type ManifestProposal, proposalDigest } from '../../consortium/setup/manifest-proposal.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  type SetupKeys,
+} from '../../consortium/setup/setup.js';
+import { proposalDocument, type SetupDocument } from '../../consortium/setup/setup-documents.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -8,23 +22,9 @@ import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, readTableSchema } from '../../node/setup/terms.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { type ManifestProposal, proposalDigest } from '../../protocol/config/manifest-proposal.js';
-import { privacyNotice } from '../../protocol/config/profile.js';
-import {
-  assembleManifest,
-  buildManifestBody,
-  proposeManifest,
-  type SetupKeys,
-} from '../../protocol/config/setup.js';
-import { proposalDocument, type SetupDocument } from '../../protocol/config/setup-documents.js';
-import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
-import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
-import { manifestDocument } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
+import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { newKeyOption, succeedsOption } from '../options.js';

@@ -1,31 +1,31 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { parseDay } from '../../data/schema/date.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { DEFAULT_PAIR_LIMITS } from '../../matching/pair/session.js';
-import type { BookRow } from '../../matching/types.js';
-import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
-import { expectNoRealManifest } from '../../node/setup/bank-files.js';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import { manifestDocument } from '../../protocol/seal/documents.js';
-import { jsonText } from '../../report/files/formats.js';
-import { setupHints } from '../../report/matching/hints.js';
-import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../../report/matching/party-files.js';
-import { type MatchingSummary, matchingCounts, summaryLines } from '../../report/matching/summary.js';
-import { label } from '../../report/terminal/layout.js';
-import type { Paint } from '../../report/terminal/paint.js';
-import { printable } from '../../report/terminal/printable.js';
-import { counted, grouped } from '../../report/text/numbers.js';
-import { simulateMatching } from '../../sim/matching/simulate-matching.js';
+import { DEFAULT_PAIR_LIMITS } from '../../matching/core/pair/session.js';
+import type { BookRow } from '../../matching/core/types.js';
+import { setupHints } from '../../matching/report/hints.js';
+import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../../matching/report/party-files.js';
+import { type MatchingSummary, matchingCounts, summaryLines } from '../../matching/report/summary.js';
+import { simulateMatching } from '../../matching/sim/simulate-matching.js';
 import {
   MATCHING_ADVERSARIES,
   type MatchingAdversary,
   type SimulatedMatching,
-} from '../../sim/matching/types.js';
+} from '../../matching/sim/types.js';
+import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
+import { expectNoRealManifest } from '../../node/setup/bank-files.js';
+import { jsonText } from '../../report/text/formats.js';
+import { label } from '../../report/text/layout.js';
+import { counted, grouped } from '../../report/text/numbers.js';
+import type { Paint } from '../../report/text/paint.js';
+import { printable } from '../../report/text/printable.js';
 import {
   applySelection,
   bankNames,

@@ -1,22 +1,23 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Command, Option } from 'commander';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
+import { openBaseStore, TEMPORARY } from '../../host/storage/base-store.js';
+import { PROOFS_FILE } from '../../matching/report/proofs-file.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { LIST_FILE, openResultFolder } from '../../node/reconciliation/stored-result.js';
-import { openBaseStore, TEMPORARY } from '../../node/storage/base-store.js';
-import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import {
   type ReceiptDocument,
   type ReceiptError,
   readReceipt,
 } from '../../protocol/seal/receipts/receipt.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
 import {
   readSignatures,
   readTree,
@@ -24,7 +25,7 @@ import {
   signersPathOf,
   TREE_FILE,
 } from '../../report/files/tree-file.js';
-import { PROOFS_FILE } from '../../report/matching/proofs-file.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';

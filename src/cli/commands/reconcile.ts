@@ -9,7 +9,6 @@ import { readerWithState } from '../../node/feeds/export-state.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { LocalRunOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
-import { jsonText } from '../../report/files/formats.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, wholeTableFiles } from '../../report/files/tree-file.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
@@ -18,15 +17,16 @@ import { dryRun } from '../../report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { withRepeatBreaks } from '../../report/model/repeat-breaks.js';
 import { breakLines } from '../../report/terminal/break-lines.js';
-import { label } from '../../report/terminal/layout.js';
 import { recapLines } from '../../report/terminal/overview-lines.js';
-import { printable } from '../../report/terminal/printable.js';
 import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
+import { jsonText } from '../../report/text/formats.js';
+import { label } from '../../report/text/layout.js';
 import { counted } from '../../report/text/numbers.js';
 import { overviewOfRun } from '../../report/text/overview.js';
 import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
+import { printable } from '../../report/text/printable.js';
 import {
   applySelection,
   type BankTables,

@@ -1,9 +1,12 @@
 import { type Command, Option } from 'commander';
+import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
+import { KeyRotation, rotationRequest } from '../../consortium/reconfiguration/key-rotation.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
 import { expectCanSucceed, genesisConfiguration } from '../../node/jobs/registry.js';
-import { keystoreOpener, type UnlockOptions } from '../../node/keys/keystore.js';
 import {
   latestConfiguration,
   readManifestFile,
@@ -11,9 +14,6 @@ import {
 } from '../../node/service/reconfiguration.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
-import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
-import { KeyRotation, rotationRequest } from '../../protocol/reconfiguration/key-rotation.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
 import { profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';

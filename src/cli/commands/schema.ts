@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
-import { READY_RULES, readyRules } from '../../matching/ready-rules.js';
-import { jsonText } from '../../report/files/formats.js';
+import { READY_RULES, readyRules } from '../../matching/core/ready-rules.js';
+import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';

@@ -1,14 +1,14 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
-import { jsonText } from '../../report/files/formats.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';
-import { label, widthOf, wrapped } from '../../report/terminal/layout.js';
 import { recapLines } from '../../report/terminal/overview-lines.js';
 import { summariseSimulation } from '../../report/terminal/summary.js';
+import { jsonText } from '../../report/text/formats.js';
+import { label, widthOf, wrapped } from '../../report/text/layout.js';
 import { overviewOfRun } from '../../report/text/overview.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';

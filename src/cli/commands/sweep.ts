@@ -1,14 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import { PROFILES } from '../../protocol/config/parameters.js';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import { PROFILES } from '../../consortium/manifest/parameters.js';
 import { sweepResult } from '../../report/model/sweep.js';
 import { sweepLines } from '../../report/sweep/lines.js';
 import { sweepPage } from '../../report/sweep/page.js';
 import { failureInWords, sweepCsv } from '../../report/sweep/words.js';
-import { label } from '../../report/terminal/layout.js';
 import { isSound } from '../../report/text/findings.js';
+import { label } from '../../report/text/layout.js';
 import { planGrid, type SweepOptions } from '../../sim/sweep/grid.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFiles } from '../../system/output.js';

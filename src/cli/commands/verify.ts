@@ -1,30 +1,31 @@
 import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
+import { DEALING_FAULTS } from '../../consortium/dkg/messages.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { describeMatchReceipt, describePeriodSeal } from '../../matching/report/verified.js';
 import { genesisConfiguration } from '../../node/jobs/registry.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { type ConsortiumConfiguration, latestConfiguration } from '../../node/service/reconfiguration.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { DEALING_FAULTS } from '../../protocol/oprf/dkg/messages.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
-import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
-import { verifyDecision } from '../../replication/decisions/document.js';
+import { verifyDecision } from '../../replication/core/decisions/document.js';
+import { auditFacts, auditLines } from '../../replication/report/audit-lines.js';
+import { verifiedDecisionLines } from '../../replication/report/decision.js';
 import { verifySealedTable } from '../../report/files/tree-file.js';
-import { describeMatchReceipt, describePeriodSeal } from '../../report/matching/verified.js';
-import type { Paint } from '../../report/terminal/paint.js';
-import { printable } from '../../report/terminal/printable.js';
-import { auditFacts, auditLines } from '../../report/text/audit-lines.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
-import { verifiedDecisionLines } from '../../report/text/decision.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { counted } from '../../report/text/numbers.js';
+import type { Paint } from '../../report/text/paint.js';
+import { printable } from '../../report/text/printable.js';
 import { describeReceipt } from '../../report/text/receipt.js';
 import { partitionsJson, partitionsLines, sealJson, sealLines } from '../../report/text/seal.js';
 import { readSchema } from '../../sources/schema-file.js';
@@ -267,7 +268,7 @@ async function verifyAuditLog(
   configuration: ConsortiumConfiguration | null,
 ): Promise<Verified> {
   // Imported on demand, because it loads all replication engines.
-  const { verifyAuditDocument } = await import('../../replication/setup.js');
+  const { verifyAuditDocument } = await import('../../replication/core/setup.js');
   const predecessors = (flags.predecessors ?? []).map((each) => {
     const document = readJson(each);
     return asVerification(each, () => readManifest(document, suite));

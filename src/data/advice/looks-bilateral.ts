@@ -1,6 +1,6 @@
 import type { Dataset } from '../records/dataset.js';
 import { searchKey } from '../records/key-order.js';
-import { decodeRecord, keyDigest } from '../records/record.js';
+import { decodeRecord, keyDigest } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 

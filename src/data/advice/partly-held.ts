@@ -1,7 +1,7 @@
 import type { Dataset } from '../records/dataset.js';
 import { compareDigests } from '../records/key-order.js';
-import { decodeRecord } from '../records/record.js';
 import { DIGEST } from '../records/record-store.js';
+import { decodeRecord } from '../schema/record.js';
 import type { HeldKeys } from './similar-keys.js';
 
 /**

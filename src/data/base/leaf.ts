@@ -11,7 +11,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hashEach } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH, leafHashes } from '../../crypto/merkle/layers.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH, type WireRecordFormat } from '../oprf/wire-record.js';
-import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../records/record.js';
+import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../schema/record.js';
 import type { BaseRow } from './base.js';
 import { BASE_ENTRY_LENGTH, LEAF_STATE } from './opening.js';
 

@@ -7,15 +7,10 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { readUint32, writeUint32 } from '../base/leaf.js';
+import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
 import { isBaseRowId } from './base-version.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
-import {
-  type ConflictRow,
-  type ConflictTable,
-  KEY_ID_LENGTH,
-  largestGroup,
-  VERSION_DIGEST_LENGTH,
-} from './conflict.js';
+import { type ConflictRow, type ConflictTable, largestGroup } from './conflict.js';
 import { type ClassRule, classify } from './key-class.js';
 
 /**

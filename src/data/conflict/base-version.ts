@@ -10,7 +10,8 @@
  * | has another record    | that record's digest     | that record's digest     |
  */
 
-import { type ConflictRow, KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from './conflict-row.js';
+import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
+import type { ConflictRow } from './conflict-row.js';
 
 /** The version digest that no record has. It is a removal in a claim, and the base's version in a holding. */
 export const RESERVED_DIGEST: Uint8Array = new Uint8Array(VERSION_DIGEST_LENGTH);

@@ -1,10 +1,5 @@
 import type { KeyClassification } from './key-class.js';
 
-/** The length of a key id in bytes. */
-export const KEY_ID_LENGTH = 8;
-/** The length of a version digest in bytes. */
-export const VERSION_DIGEST_LENGTH = 16;
-
 /** A row of the conflict table: one key on which the inputs are not unanimous. */
 export interface ConflictRow {
   /**

@@ -16,13 +16,9 @@ import {
   varint,
   type Writer,
 } from '../../crypto/encoding/encoding.js';
+import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
 import { isBaseRowId, isReserved } from './base-version.js';
-import {
-  type ConflictRow,
-  type ConflictTable,
-  KEY_ID_LENGTH,
-  VERSION_DIGEST_LENGTH,
-} from './conflict-row.js';
+import type { ConflictRow, ConflictTable } from './conflict-row.js';
 import { type DisclosureLimits, planDisclosures } from './disclosure.js';
 import { type ClassRule, classify } from './key-class.js';
 import {
@@ -33,12 +29,7 @@ import {
   shownVersions,
 } from './withheld-digests.js';
 
-export {
-  type ConflictRow,
-  type ConflictTable,
-  KEY_ID_LENGTH,
-  VERSION_DIGEST_LENGTH,
-} from './conflict-row.js';
+export type { ConflictRow, ConflictTable } from './conflict-row.js';
 
 /** The parameters that determine which digests a table shows. */
 export interface TableRule extends ClassRule {

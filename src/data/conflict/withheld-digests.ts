@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
 import { isReserved } from './base-version.js';
-import { type ConflictRow, type DigestPrefixes, VERSION_DIGEST_LENGTH } from './conflict-row.js';
+import type { ConflictRow, DigestPrefixes } from './conflict-row.js';
 import type { DisclosurePlan } from './disclosure.js';
 import { type ClassRule, classify, isOpened, type KeyClassification } from './key-class.js';
 

@@ -3,7 +3,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import { type Entry, entryOf } from '../records/dataset.js';
-import { MAX_RECORD_BYTES } from '../records/record.js';
+import { MAX_RECORD_BYTES } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 
 /** The length in bytes of an OPRF element (the unblinded element of RFC 9497). */

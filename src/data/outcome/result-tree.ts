@@ -10,7 +10,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
 import { leafHash, leafHashes, nodeHash, rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { Base } from '../base/base.js';
-import { partialRecordCodec } from '../records/record.js';
+import { partialRecordCodec } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import type { ResultList } from './result.js';

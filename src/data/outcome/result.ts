@@ -8,7 +8,7 @@ import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js'
 import { bool, type Codec, fixed, list, mapped, nullable, struct } from '../../crypto/encoding/encoding.js';
 import type { Base, BaseRow } from '../base/base.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
-import { decodeRecord, keyDigest, partialRecordCodec } from '../records/record.js';
+import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 

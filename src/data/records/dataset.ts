@@ -7,12 +7,12 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectKnownOptions, expectSchema, optionError, signalOption } from '../option-error.js';
+import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from '../schema/record.js';
 import { redactKey } from '../schema/redaction.js';
 import { type IgnoredProperties, type OnlyFields, type Row, type RowInput, toRows } from '../schema/row.js';
 import { expectNoMatching, type Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import { KeyIndex, searchKey, sortByKey } from './key-order.js';
-import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from './record.js';
 import { DIGEST, type Entry, type RecordStorage, RecordStore } from './record-store.js';
 import { type AsyncRowOptions, loadAsync, numberingRows, type RowOptions, rowLoader } from './row-loader.js';
 

@@ -1,8 +1,8 @@
 import { Reader } from '../../crypto/encoding/encoding.js';
 import type { Field } from '../schema/field.js';
 import { integerCodec, smallNumber } from '../schema/integer.js';
+import { MAX_RECORD_BYTES } from '../schema/record.js';
 import type { Dataset } from './dataset.js';
-import { MAX_RECORD_BYTES } from './record.js';
 
 /**
  * Calls `visit` with every value of the given numeric or time fields, record by record. Other fields are

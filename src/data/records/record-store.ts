@@ -1,7 +1,7 @@
 import { hashEach } from '../../crypto/hashes/hash.js';
+import { decodeRecord } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
-import { decodeRecord } from './record.js';
 
 /** One record of a `Dataset`. */
 export interface Entry {

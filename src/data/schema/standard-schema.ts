@@ -2,7 +2,7 @@
 
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { refusalOf } from '../../crypto/encoding/error.js';
-import { writeRecord } from '../records/record.js';
+import { writeRecord } from './record.js';
 import { isRowObject, type Row, readField, toRow, typeName, unknownPropertyReason } from './row.js';
 import type { Schema } from './schema-types.js';
 import { checkValue, type Value } from './value.js';

@@ -1,7 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { KEY_ID_LENGTH } from '../conflict/conflict.js';
 import type { SketchItems } from './sketch-items.js';
-import { ITEM_LANES, lanesToBytes } from './sketch-key.js';
+import { ITEM_LANES, KEY_ID_LENGTH, lanesToBytes } from './sketch-key.js';
 
 /**
  * An index from key ids to the sketch items of a dataset, as an open-addressing hash table over the two

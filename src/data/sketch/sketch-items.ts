@@ -1,7 +1,7 @@
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import type { NumberedClaims } from '../base/numbered-claims.js';
 import { copyInto, DIGEST, type DigestBlock } from '../records/record-store.js';
+import type { NumberedClaims } from './numbered-claims.js';
 import {
   HASH_LANES,
   type ItemHasher,

@@ -2,7 +2,11 @@ import { expectBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { littleEndian32, SIPHASH_KEY_LENGTH, sipHashKey, sipHashLanes } from '../../crypto/hashes/siphash.js';
-import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../conflict/conflict-row.js';
+
+/** The length of a key id in bytes. */
+export const KEY_ID_LENGTH = 8;
+/** The length of a version digest in bytes. */
+export const VERSION_DIGEST_LENGTH = 16;
 
 /** The length of a sketch key in bytes. */
 const SKETCH_KEY_LENGTH = 32;

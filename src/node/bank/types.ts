@@ -1,20 +1,21 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** The public types of `openBank`. */
 
+import type { ManifestDocument } from '../../consortium/manifest/documents.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { KeyInput, OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import type { ManifestDocument, SealDocument } from '../../protocol/seal/documents.js';
+import type { TransportFactory } from '../../host/transport/types.js';
+import type { PeriodCalls } from '../../matching/node/period-types.js';
+import type { SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import type { DecisionsHandle } from '../../replication/node/open-decisions.js';
+import type { ReplicaHandle } from '../../replication/node/open-replica.js';
 import type { TableChange } from '../feeds/program-feed.js';
-import type { PeriodCalls } from '../matching/period-types.js';
-import type { DecisionsHandle } from '../replication/open-decisions.js';
-import type { ReplicaHandle } from '../replication/open-replica.js';
 import type { Logger } from '../service/logger.js';
 import type { RecordsRequest } from '../service/records-function.js';
-import type { TransportFactory } from '../transport/types.js';
 import type { BankConfig } from './bank-config.js';
 
 /**

@@ -1,7 +1,7 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import type { Pages } from '../../data/paged/paged-records.js';
-import { systemCode } from '../storage/log-error.js';
+import { systemCode } from '../../host/storage/log-error.js';
 
 /**
  * A disk failure, or corruption, in the file that holds a dataset. It is deliberately not a `ConcordatError`,

@@ -1,10 +1,10 @@
 /** Reads a bank's export in every epoch. Of a CSV file, it parses only the rows that changed since the last read. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, changeClaims, claimsInSteps, heldRecord, rebase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { csvPathOf } from '../../sources/open.js';

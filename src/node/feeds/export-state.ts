@@ -15,9 +15,10 @@ import type { RecordChange } from '../../data/base/claims.js';
 import { PagedRecords, PageWriter, wordsOf } from '../../data/paged/paged-records.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { searchKey } from '../../data/records/key-order.js';
-import { recordDigest } from '../../data/records/record.js';
 import { DIGEST } from '../../data/records/record-store.js';
+import { recordDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { systemCode } from '../../host/storage/log-error.js';
 import type { TableFile } from '../../sources/bank-tables.js';
 import { csvPathOf } from '../../sources/open.js';
 import { SourceFile } from '../../sources/source-file.js';
@@ -26,7 +27,6 @@ import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js
 import { SECRET_FILE, writeAtomically } from '../../system/output.js';
 import { StorageFault } from '../datasets/page-file.js';
 import { type DatasetStorageError, scratchPages } from '../datasets/read-dataset.js';
-import { systemCode } from '../storage/log-error.js';
 import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
 import { ExportCopy } from './export-copy.js';
 

@@ -2,6 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Base } from '../../data/base/base.js';
 import {
   type Claims,
@@ -10,10 +11,9 @@ import {
   type RecordChange,
   rebase,
 } from '../../data/base/claims.js';
-import { encodeRecord, keyDigest } from '../../data/records/record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
+import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { scheduledTimeOf } from '../../protocol/signing/run.js';
 import { counted } from '../../report/text/numbers.js';
 import { type BankError, bankError } from '../service/bank-error.js';
 import type { Feed, FeedChange, FeedStatus } from './feed.js';

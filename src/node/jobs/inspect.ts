@@ -5,13 +5,13 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
-import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
+import { expectKeystore, type KeystoreTerminal } from '../../host/keys/keystore.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
-import { expectProver } from '../host/proof-runner.js';
-import { expectKeystore, type KeystoreTerminal } from '../keys/keystore.js';
+import { expectProver } from '../epochs/proof-runner.js';
 import { readToken } from '../operator/access.js';
 import { hasJoinedEpoch } from '../reconciliation/connected-bank.js';
 import { readProgress } from '../reconciliation/result-writer.js';

@@ -3,13 +3,13 @@
  * its nodes run. Commands that run no node need only the rules, so the jobs are imported on use.
  */
 
+import { genesisChain } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { isTable } from '../../data/schema/schema.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import { genesisChain } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { isMatching, MATCHING_RULES } from '../matching/terms.js';
+import { isMatching, MATCHING_RULES } from '../../matching/node/terms.js';
+import { LOG_RULES } from '../../replication/node/rules.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
-import { LOG_RULES } from '../replication/rules.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 import type { Inspection } from '../service/inspection.js';
 import type { CreateJobs } from '../service/job.js';
@@ -25,7 +25,7 @@ interface ConsortiumKind extends ConsortiumRules {
 export const TABLE: ConsortiumKind = {
   ...TABLE_RULES,
   async inspect(inspection) {
-    const { inspectReplication } = await import('../replication/inspect.js');
+    const { inspectReplication } = await import('../../replication/node/inspect.js');
     const { inspectReconciliation } = await import('../reconciliation/inspect.js');
     const replication = await inspectReplication(inspection);
     const reconciliation = await inspectReconciliation(inspection);
@@ -37,7 +37,7 @@ export const TABLE: ConsortiumKind = {
 const LOG: ConsortiumKind = {
   ...LOG_RULES,
   async inspect(inspection) {
-    const { inspectReplication } = await import('../replication/inspect.js');
+    const { inspectReplication } = await import('../../replication/node/inspect.js');
     const { inspectWithoutTable } = await import('../reconciliation/inspect.js');
     const replication = await inspectReplication(inspection);
     const reconciliation = inspectWithoutTable(inspection);
@@ -49,7 +49,7 @@ const LOG: ConsortiumKind = {
 const MATCHING: ConsortiumKind = {
   ...MATCHING_RULES,
   async inspect(inspection) {
-    const { inspectMatching } = await import('../matching/inspect.js');
+    const { inspectMatching } = await import('../../matching/node/inspect.js');
     return inspectMatching(inspection);
   },
 };

@@ -1,5 +1,5 @@
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Suite } from '../../protocol/signing/suite.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 
 /**

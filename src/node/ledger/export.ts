@@ -1,7 +1,7 @@
 /** Exports the break ledger as CSV, XLSX or JSON. */
 
-import { csvLine, joinedNames, jsonText, neutralise } from '../../report/files/formats.js';
-import { printable } from '../../report/terminal/printable.js';
+import { csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
+import { printable } from '../../report/text/printable.js';
 import { usageError } from '../../system/errors.js';
 import type { BreakRow } from './ledger.js';
 

@@ -1,7 +1,7 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { reasonsOf } from '../../data/schema/schema.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import { sha256Hex } from './observations.js';
 import { expectSigned, type JournalAction, ledgerError, type SignedStatementText } from './statements.js';
 

@@ -7,7 +7,7 @@ import * as v from 'valibot';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { totalOf } from '../../matching/balance-proof.js';
+import { totalOf } from '../../matching/core/balance-proof.js';
 import {
   type ApprovedAction,
   actionRows,
@@ -16,9 +16,9 @@ import {
   type OpenItems,
   parseExactJson,
   rowText,
-} from '../../matching/open-items.js';
-import { sharedRow, sideOf } from '../../matching/rows.js';
-import type { SharedRow } from '../../matching/types.js';
+} from '../../matching/core/open-items.js';
+import { sharedRow, sideOf } from '../../matching/core/rows.js';
+import type { SharedRow } from '../../matching/core/types.js';
 import { type BreakObservation, hex32, naturalNumber, observationShape, sha256Hex } from './observations.js';
 import type { Effect } from './statements.js';
 

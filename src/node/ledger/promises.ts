@@ -3,14 +3,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, equalOrAbsent, fromHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { commonSetRoot } from '../../data/base/numbered-claims.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
+import { commonSetRoot } from '../../data/sketch/numbered-claims.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import {
   draftCodec,
   draftDigest,
@@ -19,10 +20,9 @@ import {
   maxTableRows,
   saltedRoot,
   tableRule,
-} from '../../protocol/proposal/draft.js';
-import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
+} from '../../protocol/draft/draft.js';
+import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import { folderWithSeal, parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { DRAFT_FILE, hex32, lastChangeOf, naturalNumber } from './observations.js';
 import { ledgerError, type PromiseStatement, promiseShape, signedShape } from './statements.js';

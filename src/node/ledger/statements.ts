@@ -1,9 +1,9 @@
 /** The formats of the ledger's signed statements: policies, actions on breaks, and promises. */
 
 import * as v from 'valibot';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { SignFunction } from './contract.js';
 import { hex32, naturalNumber } from './observations.js';
 

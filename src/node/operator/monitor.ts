@@ -1,8 +1,8 @@
-import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
+import { clipped } from '../../report/text/printable.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import * as v from 'valibot';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
-import { parseCsv } from '../../sources/readers/csv/parser.js';
+import { parseCsv } from '../../sources/dialects/csv-parser.js';
 import { systemReason } from '../../system/errors.js';
 import { epochFolder } from '../ledger/files.js';
 

@@ -6,9 +6,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Html, html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
-import { printable } from '../../report/terminal/printable.js';
 import { toleranceInWords } from '../../report/text/bank-words.js';
 import { byteSize, counted, grouped } from '../../report/text/numbers.js';
+import { printable } from '../../report/text/printable.js';
 import { systemReason } from '../../system/errors.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerSection } from './breaks-panel.js';

@@ -1,6 +1,6 @@
 import type { Environment } from '../../host/host.js';
+import type { FileSystem } from '../../host/storage/file-system.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
-import type { FileSystem } from '../storage/file-system.js';
 import type { OprfJobPool } from './job-pool.js';
 import type { OprfEvent, OprfOptions } from './types.js';
 

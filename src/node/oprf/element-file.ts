@@ -6,9 +6,9 @@ import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { KeyIndex } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
+import { fileOperation } from '../../host/storage/log-error.js';
+import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import { fileOperation } from '../storage/log-error.js';
-import { LogFile, type LogIdentity } from '../storage/log-file.js';
 import type { OprfHostContext } from './context.js';
 import { openOptionalFile } from './optional-file.js';
 

@@ -1,8 +1,8 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
 import { oprfProtocolError } from '../../protocol/oprf/oprf.js';
-import { jsonText } from '../../report/files/formats.js';
+import { jsonText } from '../../report/text/formats.js';
 
 /** The `format` of an evidence file. The string is part of the on-disk format. */
 const FORMAT = 'concordat-tag-evidence';

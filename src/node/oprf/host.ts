@@ -6,6 +6,7 @@
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, expectBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Claims } from '../../data/base/claims.js';
@@ -13,12 +14,11 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Clock } from '../../host/clock.js';
 import type { Environment } from '../../host/host.js';
 import { realEnvironment } from '../../host/real-environment.js';
+import { nodeFileSystem } from '../../host/storage/file-system.js';
+import { FileLock } from '../../host/storage/lock.js';
+import { fileOperation } from '../../host/storage/log-error.js';
+import { nodeProcesses } from '../../host/storage/processes.js';
 import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { nodeFileSystem } from '../storage/file-system.js';
-import { FileLock } from '../storage/lock.js';
-import { fileOperation } from '../storage/log-error.js';
-import { nodeProcesses } from '../storage/processes.js';
 import type { StoreOptions } from '../storage/store.js';
 import { OprfClientHost } from './client-host.js';
 import type { BankProgress, OprfHostContext } from './context.js';

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
+import { RoundRobinQueue } from '../../consortium/machine/round-robin-queue.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
-import { RoundRobinQueue } from '../../protocol/wire/round-robin-queue.js';
 import { builtProgram, Thread } from '../../system/thread.js';
 import { oprfHostError } from './types.js';
 

@@ -1,7 +1,7 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { FileSystem } from '../storage/file-system.js';
-import type { LogError } from '../storage/log-error.js';
-import { LogFile, type LogIdentity } from '../storage/log-file.js';
+import type { FileSystem } from '../../host/storage/file-system.js';
+import type { LogError } from '../../host/storage/log-error.js';
+import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 
 /**
  * Opens a log file that a node can do without, or returns the reason why it is unusable. If a record is

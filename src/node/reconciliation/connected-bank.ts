@@ -3,15 +3,16 @@
  */
 
 import { join } from 'node:path';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { decodeFrame, encodeFrame } from '../../host/transport/channels.js';
+import type { Transport } from '../../host/transport/transport.js';
+import type { PeerTransport } from '../../host/transport/types.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
-import { decodeFrame, encodeFrame } from '../host/channels.js';
-import { Node } from '../host/node.js';
-import type { Transport } from '../host/transport.js';
+import { Node } from '../epochs/node.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
 import type { NodeConfig } from '../service/config.js';
 import { hasLog, storeFolder } from '../service/config.js';
@@ -20,7 +21,6 @@ import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { openForwarding } from '../service/reconfiguration.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
-import type { PeerTransport } from '../transport/types.js';
 import { RecordsFile } from './records-file.js';
 import { readProgress } from './result-writer.js';
 import { RootSignatureCollector } from './root-signature-collector.js';

@@ -4,9 +4,9 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import { type Html, html } from '../../report/html/html.js';
-import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
 import { counted, duration, grouped, perPeriod } from '../../report/text/numbers.js';
+import { clipped } from '../../report/text/printable.js';
 import { badge, fileButton, remark, table, time } from '../operator/components.js';
 import { type Monitor, PHASES, type ProgressPhase } from '../operator/monitor.js';
 import {

@@ -1,5 +1,6 @@
 /** Checks the parts of a node's configuration that epochs need. */
 
+import { expectBaseStore } from '../../host/storage/base-store.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { storeFolder } from '../service/config.js';
@@ -7,7 +8,6 @@ import { readRecords } from '../service/data-source.js';
 import { type Inspection, isAbsent, isUsable, trialRead } from '../service/inspection.js';
 import type { JobContext, MainJob } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { expectBaseStore } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
 import { ReconciliationJob } from './job.js';
 

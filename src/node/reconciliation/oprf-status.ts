@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Claims } from '../../data/base/claims.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';

@@ -8,7 +8,6 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { compareBytes, equalOrAbsent, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
-import { KEY_ID_LENGTH } from '../../data/conflict/conflict-row.js';
 import {
   type Break,
   contestedRows,
@@ -19,6 +18,7 @@ import {
 import type { OutcomeRow, Result, ResultList, UndecidedKey } from '../../data/outcome/result.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { SketchKey } from '../../data/sketch/sketch-key.js';
+import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 
 /** The findings on one row of the conflict table. */

@@ -1,9 +1,9 @@
 /** Reads a bank's records in the background: from the program's function or the source in `node.json`, and a feed. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Base } from '../../data/base/base.js';
 import { rebase } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';

@@ -6,12 +6,12 @@
 
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseStore } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import { decodeClaims, encodeClaims } from '../storage/claims-segments.js';

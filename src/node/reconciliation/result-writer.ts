@@ -1,18 +1,19 @@
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { ell2 } from '../../crypto/hashes/vrf.js';
 import type { Break } from '../../data/outcome/outcome.js';
 import { storedChanges } from '../../data/outcome/result.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
+import { removeBaseStore } from '../../host/storage/base-store.js';
+import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
-import { runOf, scheduledTimeOf } from '../../protocol/signing/run.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import { jsonText } from '../../report/files/formats.js';
 import { CHANGES_FILE, changesCsv } from '../../report/files/table-csv.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import {
@@ -41,7 +42,6 @@ import {
   configurationAt,
   latestConfiguration,
 } from '../service/reconfiguration.js';
-import { removeBaseStore } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
 import {
   breaksFolder,

@@ -1,16 +1,16 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { decode, encode, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import { encodeFrame } from '../../host/transport/channels.js';
 import { isRootSigned, type RootSignature, type SealedRoot } from '../../protocol/seal/receipts/cose.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
 import { inputError } from '../../system/errors.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
-import { encodeFrame } from '../host/channels.js';
 import { epochFolder } from '../ledger/files.js';
 
 /** The services that a collector needs from its node. */

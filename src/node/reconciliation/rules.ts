@@ -1,5 +1,5 @@
-import { followReconfiguration } from '../../protocol/reconfiguration/document.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { followReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, usageError } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 

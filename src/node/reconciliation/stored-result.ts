@@ -13,15 +13,15 @@ import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { type Result, resultListCodec } from '../../data/outcome/result.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
-import { jsonText } from '../../report/files/formats.js';
+import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
-import { openBaseStore, type StoredBases } from '../storage/base-store.js';
 import { basesPath } from '../storage/store.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 

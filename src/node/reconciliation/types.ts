@@ -1,6 +1,6 @@
 import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
-import type { Node } from '../host/node.js';
+import type { Node } from '../epochs/node.js';
 import type { ServiceCalls } from '../service/job.js';
 import type { ResultWriter } from './result-writer.js';
 import type { RootSignatureCollector } from './root-signature-collector.js';

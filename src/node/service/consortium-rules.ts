@@ -1,9 +1,9 @@
 /** The interface through which the commands that set up a consortium follow the rules of its kind. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
+import type { ProofsMode } from '../../consortium/manifest/proof-terms.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
-import type { ProofsMode } from '../../protocol/config/proof-terms.js';
 import type { Succession } from './reconfiguration.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */

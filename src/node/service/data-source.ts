@@ -1,9 +1,9 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { scheduledTimeOf } from '../../protocol/signing/run.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';

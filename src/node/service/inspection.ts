@@ -1,6 +1,6 @@
 /** The inputs with which a job checks its part of a node's configuration. */
 
-import type { Suite } from '../../protocol/signing/suite.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { formatPosition } from '../../system/errors.js';
 import type { LogState } from '../storage/store.js';
 import type { readConfig } from './config.js';

@@ -7,17 +7,17 @@
  * changes or a transient error occurs.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Channel } from '../../host/transport/channels.js';
+import type { Transport } from '../../host/transport/transport.js';
+import type { TransportFactory } from '../../host/transport/types.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import type { Channel } from '../host/channels.js';
-import type { NodeOptions } from '../host/node-options.js';
-import type { Transport } from '../host/transport.js';
+import type { NodeOptions } from '../epochs/node-options.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { MainPanel, Panel } from '../operator/panel.js';
 import type { LogState } from '../storage/store.js';
-import type { TransportFactory } from '../transport/types.js';
 import type { ConfigSource, NodeConfig } from './config.js';
 import type { Keyring } from './keyring.js';
 import type { SessionLinks } from './links.js';

@@ -1,8 +1,8 @@
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Suite } from '../../protocol/signing/suite.js';
+import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
 import { expectPermissions } from '../../system/input.js';
-import { ownIndex } from '../host/own-keys.js';
-import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../keys/keystore.js';
+import { ownIndex } from '../epochs/own-keys.js';
 import { eraseShare, readShare, readShareIfPresent, sharesBeside } from '../oprf/share-file.js';
 import type { NodeConfig } from './config.js';
 import { keystoreFile } from './config.js';

@@ -1,18 +1,18 @@
 /** The links of one session. The jobs share them, each on its own channels. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { type Channel, channelRefusal, decodeFrame } from '../host/channels.js';
-import type { Transport } from '../host/transport.js';
-import type { Monitor } from '../operator/monitor.js';
-import { tlsTransport } from '../transport/tls.js';
+import { type Channel, channelRefusal, decodeFrame } from '../../host/transport/channels.js';
+import { tlsTransport } from '../../host/transport/tls.js';
+import type { Transport } from '../../host/transport/transport.js';
 import {
   LINK_REFUSALS,
   type LinkEvent,
   type Membership,
   type PeerTransport,
   type TransportFactory,
-} from '../transport/types.js';
+} from '../../host/transport/types.js';
+import type { Monitor } from '../operator/monitor.js';
 import type { NodeConfig } from './config.js';
 import type { NodeLog } from './logger.js';
 

@@ -6,28 +6,29 @@
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { decode } from '../../crypto/encoding/encoding.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
-import type { ChainState } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { RECONFIGURATION_FORMAT } from '../../protocol/reconfiguration/document.js';
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import {
   assembleReconfiguration,
   encodeReconfiguration,
   type Reconfiguration,
-} from '../../protocol/reconfiguration/reconfiguration.js';
-import { readManifest, sealDocument } from '../../protocol/seal/documents.js';
+} from '../../consortium/reconfiguration/reconfiguration.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { encodeFrame } from '../../host/transport/channels.js';
+import type { LinkEvent, Membership, PeerTransport } from '../../host/transport/types.js';
+import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
+import { sealDocument } from '../../protocol/seal/documents.js';
+import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
-import { encodeFrame } from '../host/channels.js';
-import type { Node } from '../host/node.js';
-import type { LinkEvent, Membership, PeerTransport } from '../transport/types.js';
+import type { Node } from '../epochs/node.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {

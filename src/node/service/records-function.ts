@@ -1,9 +1,9 @@
 /** The function from which a bank that a program has opened gets its records. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { usageError } from '../../system/errors.js';
 import { bankError } from './bank-error.js';
 

@@ -7,16 +7,16 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
+import { diskFailureOf } from '../../host/storage/sqlite.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
-import { expectProver } from '../host/proof-runner.js';
+import { expectProver } from '../epochs/proof-runner.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import type { Panels } from '../operator/panel.js';
-import { diskFailureOf } from '../storage/sqlite.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, readConfig } from './config.js';

@@ -7,8 +7,8 @@ import {
   readSetupDocument,
   SETUP_FORMATS,
   type SetupDocument,
-} from '../../protocol/config/setup-documents.js';
-import { jsonText } from '../../report/files/formats.js';
+} from '../../consortium/setup/setup-documents.js';
+import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';

@@ -1,10 +1,10 @@
-import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
+import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
 import {
   type ManifestProposal,
   type ProposedBank,
   proposalDigest,
-} from '../../protocol/config/manifest-proposal.js';
-import type { ProofTerms } from '../../protocol/config/proof-terms.js';
+} from '../../consortium/setup/manifest-proposal.js';
+import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { usageError } from '../../system/errors.js';
 
 /** The part of a manifest's proof terms that a ceremony determines. */

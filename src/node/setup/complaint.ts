@@ -2,16 +2,16 @@
 // key.
 
 import * as v from 'valibot';
+import { Dkg } from '../../consortium/dkg/dkg.js';
+import { type DkgError, dkgError } from '../../consortium/dkg/messages.js';
+import type { Shareholders } from '../../consortium/dkg/resharing-rules.js';
+import { header, hexUpTo } from '../../consortium/manifest/document-shapes.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { readSetupDocument, SETUP_FORMATS } from '../../consortium/setup/setup-documents.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
-import { readSetupDocument, SETUP_FORMATS } from '../../protocol/config/setup-documents.js';
-import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
-import { type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
-import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
-import { readManifest } from '../../protocol/seal/documents.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { jsonText } from '../../report/files/formats.js';
+import { jsonText } from '../../report/text/formats.js';
 import { writeFile } from '../../system/output.js';
 import { fileOfBank } from '../oprf/share-file.js';
 

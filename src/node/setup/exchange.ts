@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { dkgOf, keySharingOf } from '../../protocol/config/manifest-proposal.js';
+import { type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
+import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { dkgOf, keySharingOf } from '../../consortium/setup/manifest-proposal.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -17,16 +17,16 @@ import {
   type SetupKeys,
   setupKeys,
   signManifest,
-} from '../../protocol/config/setup.js';
+} from '../../consortium/setup/setup.js';
 import {
   keysDocument,
   revealDocument,
   type SetupDocument,
   signatureDocument,
-} from '../../protocol/config/setup-documents.js';
-import { type DkgContribution, dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
-import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
-import type { Suite } from '../../protocol/signing/suite.js';
+} from '../../consortium/setup/setup-documents.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
 import type { Settings } from '../service/consortium-rules.js';

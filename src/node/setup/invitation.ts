@@ -6,8 +6,8 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { manifestDocument, readManifest } from '../../protocol/seal/documents.js';
-import type { Suite } from '../../protocol/signing/suite.js';
+import { manifestDocument, readManifest } from '../../consortium/manifest/documents.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { asInput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { genesisConfiguration } from '../jobs/registry.js';

@@ -4,13 +4,13 @@
  * membership can change on the way.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { profileFault } from '../../consortium/manifest/profile.js';
+import { maxFaults } from '../../consortium/manifest/quorum.js';
+import type { SetupKeys } from '../../consortium/setup/setup.js';
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { profileFault } from '../../protocol/config/profile.js';
-import { maxFaults } from '../../protocol/config/quorum.js';
-import type { SetupKeys } from '../../protocol/config/setup.js';
 import { usageError } from '../../system/errors.js';
 import type { AgreedSettings } from './exchange.js';
 

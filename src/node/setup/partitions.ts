@@ -5,12 +5,12 @@
 
 import { join, resolve } from 'node:path';
 import * as v from 'valibot';
+import { integerIn } from '../../consortium/manifest/document-shapes.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { manifestDigest } from '../../consortium/manifest/manifest.js';
+import { readSetupDocument } from '../../consortium/setup/setup-documents.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { integerIn } from '../../protocol/config/document-shapes.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { manifestDigest } from '../../protocol/config/manifest.js';
-import { readSetupDocument } from '../../protocol/config/setup-documents.js';
 import { partitionBodies } from '../../protocol/seal/partitions.js';
 import { assemblePartitions, signPartitions } from '../../protocol/tasks/partition-setup.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';

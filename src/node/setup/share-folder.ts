@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import type { Dkg, DkgResult } from '../../consortium/dkg/dkg.js';
+import { dkgHash } from '../../consortium/dkg/dleq.js';
+import { planCodec } from '../../consortium/dkg/messages.js';
+import { createDkgOffer, type DkgContribution, type DkgPredecessor } from '../../consortium/dkg/offer.js';
+import { formerIndex } from '../../consortium/dkg/resharing-rules.js';
+import type { ManifestBody } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { ManifestBody } from '../../protocol/config/manifest.js';
-import type { Dkg, DkgResult } from '../../protocol/oprf/dkg/dkg.js';
-import { dkgHash } from '../../protocol/oprf/dkg/dleq.js';
-import { planCodec } from '../../protocol/oprf/dkg/messages.js';
-import { createDkgOffer, type DkgContribution, type DkgPredecessor } from '../../protocol/oprf/dkg/offer.js';
-import { formerIndex } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { inputError } from '../../system/errors.js';
 import { deferSignals } from '../../system/signals.js';
 import {

@@ -1,33 +1,33 @@
 // Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal. Errors name
 // each setting as the user wrote it: as an option or as a JSON member.
 
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import { listedNames } from '../../data/resolve/bank-names.js';
-import { labelProblem } from '../../data/schema/field-check.js';
-import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { ManifestProposal, ProposedBank } from '../../protocol/config/manifest-proposal.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
   type Profile,
   type ProtocolParameters,
-} from '../../protocol/config/parameters.js';
+} from '../../consortium/manifest/parameters.js';
 import {
   DEFAULT_PROFILE,
   expectNoHashPartition,
   oprfLimitsFor,
   profileFault,
-} from '../../protocol/config/profile.js';
+} from '../../consortium/manifest/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
   proofsConflict,
-} from '../../protocol/config/proof-terms.js';
-import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import { readRoles } from '../../protocol/config/role-documents.js';
-import type { Role } from '../../protocol/config/roles.js';
-import type { OprfLimits } from '../../protocol/oprf/terms.js';
+} from '../../consortium/manifest/proof-terms.js';
+import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import type { Role } from '../../consortium/manifest/roles.js';
+import type { ManifestProposal, ProposedBank } from '../../consortium/setup/manifest-proposal.js';
+import { readRoles } from '../../consortium/setup/role-documents.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
+import { labelProblem } from '../../data/schema/field-check.js';
+import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';

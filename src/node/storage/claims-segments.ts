@@ -11,7 +11,7 @@ import type { Claims } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { MAX_WIRE_RECORD_BYTES, OPRF_ELEMENT_LENGTH } from '../../data/oprf/wire-record.js';
 import { Dataset, entryOf } from '../../data/records/dataset.js';
-import { decodeRecord, keyDigest } from '../../data/records/record.js';
+import { decodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 
 /** The number of bytes of records after which a segment ends. */

@@ -1,9 +1,9 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import type { FileSystem } from '../../host/storage/file-system.js';
+import { type DroppedTail, LogFile, type LogIdentity } from '../../host/storage/log-file.js';
+import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from '../../host/storage/records.js';
 import { historyPageOf } from '../../protocol/sync/history-sync.js';
 import { SerialQueue } from '../../system/serial-queue.js';
-import type { FileSystem } from './file-system.js';
-import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
-import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from './records.js';
 
 /**
  * A store's `history` file: the sealed epochs, each followed by the reasons why records were disclosed in it.

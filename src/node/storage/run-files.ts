@@ -1,13 +1,13 @@
 import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { decode, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseStore } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import type { FileSystem } from '../../host/storage/file-system.js';
+import { fileOperation } from '../../host/storage/log-error.js';
+import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 import { ClaimsDecoder, encodeClaims } from './claims-segments.js';
-import type { FileSystem } from './file-system.js';
-import { fileOperation } from './log-error.js';
-import { LogFile, type LogIdentity } from './log-file.js';
 
 /** The first record of a file, which says what the others are. */
 interface RunHeader {

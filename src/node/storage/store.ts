@@ -4,10 +4,23 @@
  */
 
 import { join } from 'node:path';
+import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
 import { memoryBases } from '../../data/base/base-store.js';
-import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import type { StoredBases } from '../../host/storage/base-store.js';
+import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
+import { FileLock } from '../../host/storage/lock.js';
+import { fileOperation, RECOVERY_ADVICE, throwLogError } from '../../host/storage/log-error.js';
+import { type DroppedTail, LogFile, type LogIdentity, throwTruncated } from '../../host/storage/log-file.js';
+import { nodeProcesses, type Processes } from '../../host/storage/processes.js';
+import {
+  decodeOrCorrupt,
+  historyRecordCodec,
+  logRecordCodec,
+  splitIntoRecords,
+  throwCorrupt,
+} from '../../host/storage/records.js';
 import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
@@ -18,20 +31,7 @@ import {
   outlivesItsEpoch,
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
-import type { StoredBases } from './base-store.js';
-import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { HistoryFile } from './history.js';
-import { FileLock } from './lock.js';
-import { fileOperation, RECOVERY_ADVICE, throwLogError } from './log-error.js';
-import { type DroppedTail, LogFile, type LogIdentity, throwTruncated } from './log-file.js';
-import { nodeProcesses, type Processes } from './processes.js';
-import {
-  decodeOrCorrupt,
-  historyRecordCodec,
-  logRecordCodec,
-  splitIntoRecords,
-  throwCorrupt,
-} from './records.js';
 import { RunFiles } from './run-files.js';
 
 /**

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
+import { type ChainState, chainCodec } from '../../consortium/manifest/chain.js';
+import { statementKey } from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { type ChainState, chainCodec } from '../../protocol/config/chain.js';
+import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
+import { historyRecordCodec } from '../../host/storage/records.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { statementKey } from '../../protocol/signing/statement.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
-import { type FileSystem, nodeFileSystem } from './file-system.js';
-import { historyRecordCodec } from './records.js';
 import { openHistory, openLog, type StoreOptions } from './store.js';
 
 /** The findings of {@link verifyStore}. */

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { WorkflowBundle } from '@temporalio/worker';
+import { findPin } from '../../host/keys/keystore.js';
+import { openTokenKeystore, readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import { builtProgram } from '../../system/thread.js';
-import { findPin } from '../keys/keystore.js';
-import { openTokenKeystore, readTokenKeystore } from '../pkcs11/token-keystore.js';
 import { readConfig } from '../service/config.js';
 import { type Logger, NodeLog } from '../service/logger.js';
 import { type PartitionedBank, partitionConfig, readPartitionedBank } from '../setup/partitions.js';

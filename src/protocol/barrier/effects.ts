@@ -1,7 +1,7 @@
 /** The options, inputs and outputs of the start barrier, and the state that it persists. */
 
+import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
 import { type Codec, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
-import type { ReconfigurationSignature } from '../reconfiguration/reconfiguration.js';
 import type { BarrierStatus, Thresholds } from './status.js';
 import type { Schedule } from './time.js';
 

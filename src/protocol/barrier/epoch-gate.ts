@@ -13,7 +13,7 @@
  * ("Asynchronous Byzantine Agreement Protocols", 1987).
  */
 
-import type { Outbox } from '../wire/effects.js';
+import type { Outbox } from '../../consortium/machine/effects.js';
 import type { BarrierEntry, BarrierOptions, BarrierOutput, BarrierTick, BegunRun } from './effects.js';
 import type { BarrierStage, BarrierStatus, StatusBoard } from './status.js';
 import { type Instant, MAX_SKEW_MS, requestedRun, retryTime, StragglerTimeout, timeSince } from './time.js';

@@ -5,8 +5,8 @@
  * result.
  */
 
+import type { Outbox } from '../../consortium/machine/effects.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Outbox } from '../wire/effects.js';
 import type { BarrierOptions, BarrierOutput, SignedConsent } from './effects.js';
 import type { ReconfigurationConsent, StatusBoard } from './status.js';
 import { retryTime } from './time.js';

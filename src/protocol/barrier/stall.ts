@@ -1,6 +1,6 @@
 /** Notices an epoch that is due and does not begin. It only reports: no decision of the barrier depends on it. */
 
-import type { Outbox } from '../wire/effects.js';
+import type { Outbox } from '../../consortium/machine/effects.js';
 import type { BarrierOptions, BarrierOutput, Stall, StalledBank } from './effects.js';
 import type { StatusBoard } from './status.js';
 import type { Instant } from './time.js';

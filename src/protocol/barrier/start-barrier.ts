@@ -7,9 +7,9 @@
  * nothing of the epoch itself, so a host may run it beside a local or a remote bank.
  */
 
+import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { Outbox, type StepEffects } from '../wire/effects.js';
 import {
   type BarrierEntry,
   type BarrierInput,

@@ -1,6 +1,6 @@
 /** Clocks, run numbers and schedules, as the start barrier uses them. All times are in milliseconds. */
 
-import { REQUEST_OFFSET_MS } from '../signing/run.js';
+import { REQUEST_OFFSET_MS } from '../../consortium/signing/run.js';
 
 /** A reading of a host's two clocks. */
 export interface Instant {

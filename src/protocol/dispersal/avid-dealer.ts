@@ -13,20 +13,19 @@
  * opens them.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { MAX_PAYLOAD } from '../../consortium/manifest/payload-size.js';
+import { inRun, runOf } from '../../consortium/signing/run.js';
+import type { Slot } from '../../consortium/signing/slot.js';
 import { equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { deal } from '../../crypto/slices/slices.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
-import { longestRecord } from '../../data/records/record.js';
-import type { Manifest } from '../config/manifest.js';
-import { MAX_PAYLOAD } from '../config/payload-size.js';
-import type { Commitment } from '../proposal/commitment.js';
-import { inRun, runOf } from '../signing/run.js';
-import type { Slot } from '../signing/slot.js';
-import { shareStatistics } from '../statistics/vss.js';
-import type { OwnData, RecordOpenings } from './own-data.js';
-import { dispersalShape } from './slice-check.js';
+import { longestRecord } from '../../data/schema/record.js';
+import type { Commitment } from '../commitment/commitment.js';
+import type { OwnData, RecordOpenings } from '../commitment/own-data.js';
+import { dispersalShape } from '../slices/slice-check.js';
 import {
   type AvidFragment,
   type ClaimedVersions,
@@ -34,8 +33,9 @@ import {
   dispersalContext,
   type SlicesHeader,
   slicesRoot,
-} from './slice-header.js';
-import { encodePadded, payloadCodec } from './slice-payload.js';
+} from '../slices/slice-header.js';
+import { encodePadded, payloadCodec } from '../slices/slice-payload.js';
+import { shareStatistics } from '../statistics/vss.js';
 
 /** The reasons why a bank refuses to deal. Dealing anyway would prove it faulty. */
 export type DealerError =

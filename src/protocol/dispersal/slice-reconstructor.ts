@@ -1,22 +1,22 @@
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { addShares } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Slice } from '../../crypto/slices/slices.js';
-import { fitsBase } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
+import { fitsBase } from '../../data/sketch/numbered-claims.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
+import type { AgreedSlices } from '../draft/draft.js';
 import { badSlices } from '../evidence/slice-evidence.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/decoded-draft.js';
-import type { AgreedSlices } from '../proposal/draft.js';
+import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from '../slices/slice-check.js';
+import type { ClaimedVersions } from '../slices/slice-header.js';
+import { type SlicesHeaderPart, slicesRoot, slicesStatement } from '../slices/slice-header.js';
 import { areProofsDue } from '../statistics/rows.js';
 import { TotalsReconstructor } from '../statistics/vss.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import { releaseRequestStatement } from '../wire/statements.js';
-import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
-import type { ClaimedVersions } from './slice-header.js';
-import { type SlicesHeaderPart, slicesRoot, slicesStatement } from './slice-header.js';
 import { type HeldSlices, headerOf, sliceSize } from './slice-store.js';
 
 /** The timer that fires when slices from other banks are overdue. */

@@ -1,19 +1,14 @@
+import { inRun, runOf } from '../../consortium/signing/run.js';
+import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../../consortium/signing/slot.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
+import type { Holding } from '../draft/draft.js';
 import { verifySignedStatement } from '../evidence/signed-statement.js';
 import { badShares } from '../evidence/slice-evidence.js';
-import type { SignedCommitment } from '../proposal/commitment.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/decoded-draft.js';
-import type { Holding } from '../proposal/draft.js';
-import { inRun, runOf } from '../signing/run.js';
-import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../signing/slot.js';
-import { ProofExchange } from '../statistics/proof-exchange.js';
-import { ownNamedRows } from '../statistics/rows.js';
-import type { MessageOf, SignedDispersal, SlicesMessage } from '../wire/messages.js';
-import type { StoredFragment } from '../wire/write-ahead-log.js';
-import { dealSlices } from './avid-dealer.js';
-import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from './slice-check.js';
+import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from '../slices/slice-check.js';
 import {
   type AvidFragment,
   claimsDigest,
@@ -23,7 +18,12 @@ import {
   type SlicesHeaderPart,
   slicesRoot,
   slicesStatement,
-} from './slice-header.js';
+} from '../slices/slice-header.js';
+import { ProofExchange } from '../statistics/proof-exchange.js';
+import { ownNamedRows } from '../statistics/rows.js';
+import type { MessageOf, SignedDispersal, SlicesMessage } from '../wire/messages.js';
+import type { StoredFragment } from '../wire/write-ahead-log.js';
+import { dealSlices } from './avid-dealer.js';
 
 /** One dealer's checked header, with this bank's portion of the dispersal. */
 export interface HeldSlices {

@@ -6,16 +6,25 @@
  * conflicting signatures, and `EvidencePool` logs and gossips what a bank has found.
  */
 
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
+import {
+  ballotStatement,
+  certifiedBallot,
+  verifyCertificate,
+} from '../../consortium/consensus/certificate.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { EquivocationDetector } from '../../consortium/signing/equivocation-detector.js';
+import { runOfStatement } from '../../consortium/signing/run.js';
+import { compareSlots } from '../../consortium/signing/slot.js';
+import {
+  REPEATABLE,
+  STATEMENT_TYPES,
+  type Statement,
+  statementKey,
+} from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Manifest } from '../config/manifest.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
-import { ballotStatement, certifiedBallot, verifyCertificate } from '../consensus/certificate.js';
-import { runOfStatement } from '../signing/run.js';
-import { compareSlots } from '../signing/slot.js';
-import { REPEATABLE, STATEMENT_TYPES, type Statement, statementKey } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
-import { EquivocationDetector } from './equivocation-detector.js';
 import type { Evidence } from './format.js';
 import { badProofRefusal, falseProofRefusal } from './proof-evidence.js';
 import { type SignedStatement, verifySignedStatement } from './signed-statement.js';

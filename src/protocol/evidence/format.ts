@@ -4,6 +4,10 @@
  */
 
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
+import { certificateCodec } from '../../consortium/consensus/certificate.js';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import type { StatementType } from '../../consortium/signing/statement.js';
 import {
   type Codec,
   encode,
@@ -21,9 +25,7 @@ import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
 import { CHUNK_SIGNALS } from '../../crypto/proofs/limits.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
 import { MAX_FRAGMENTS } from '../../crypto/slices/fragments.js';
-import { MAX_BANKS } from '../config/manifest.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
-import { certificateCodec } from '../consensus/certificate.js';
+import { type SignedCommitment, signedCommitmentCodec } from '../commitment/commitment.js';
 import {
   anySliceCodec,
   type ClaimedVersions,
@@ -32,9 +34,7 @@ import {
   envelopeDigestCodec,
   type SlicesHeader,
   slicesHeaderCodec,
-} from '../dispersal/slice-header.js';
-import { type SignedCommitment, signedCommitmentCodec } from '../proposal/commitment.js';
-import type { StatementType } from '../signing/statement.js';
+} from '../slices/slice-header.js';
 import { type SignedStatement, signedStatementCodec } from './signed-statement.js';
 
 /** A slices header with its dealer's signature. */

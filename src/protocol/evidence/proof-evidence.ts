@@ -3,16 +3,16 @@
  * proof of statistics.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { verificationKeyOf } from '../../consortium/manifest/proof-terms.js';
+import type { Statement } from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
-import type { Manifest } from '../config/manifest.js';
-import { verificationKeyOf } from '../config/proof-terms.js';
-import { newViewBodyCodec, saltVrfInput, seedVrfInput } from '../proposal/new-view.js';
-import type { Statement } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
+import { newViewBodyCodec, saltVrfInput, seedVrfInput } from '../draft/new-view.js';
 import { type BadProof, claimCodec, type FalseProof } from './format.js';
 import { type SignedStatement, verifySignedStatement } from './signed-statement.js';
 

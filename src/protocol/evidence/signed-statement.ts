@@ -1,7 +1,12 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import {
+  type Statement,
+  type StatementType,
+  statementCodec,
+  statementDigest,
+} from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { bytes, type Codec, struct } from '../../crypto/encoding/encoding.js';
-import type { Manifest } from '../config/manifest.js';
-import { type Statement, type StatementType, statementCodec, statementDigest } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
 
 /**
  * A statement with a bank's signature: BLS (96 bytes) for votes, timeouts and results, and otherwise Ed25519

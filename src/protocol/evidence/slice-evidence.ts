@@ -3,10 +3,14 @@
  * (one receiver's signed slice and share of the statistics), or in the dispersed payload.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { runOf } from '../../consortium/signing/run.js';
+import type { Statement } from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dispersal.js';
 import { checkSlice } from '../../crypto/slices/open.js';
-import type { Manifest } from '../config/manifest.js';
+import { type SignedCommitment, verifyCommitment } from '../commitment/commitment.js';
 import {
   type AcceptedSlices,
   acceptSlices,
@@ -14,7 +18,7 @@ import {
   dispersalShape,
   isOverlong,
   openSlices,
-} from '../dispersal/slice-check.js';
+} from '../slices/slice-check.js';
 import {
   type ClaimedVersions,
   claimsDigest,
@@ -23,11 +27,7 @@ import {
   envelopeStatement,
   slicesRoot,
   slicesStatement,
-} from '../dispersal/slice-header.js';
-import { type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
-import { runOf } from '../signing/run.js';
-import type { Statement } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
+} from '../slices/slice-header.js';
 import type { BadShares, BadSlices, FalseAttestation, SignedSlices, SliceEvidence } from './format.js';
 import { verifySignedStatement } from './signed-statement.js';
 

@@ -9,32 +9,32 @@
  * 3. The executors sign the result, and 2f + 1 equal votes form the seal (`SealBuilder`).
  */
 
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
+import { CONSENSUS_TIMERS } from '../../consortium/consensus/pacemaker.js';
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import { invariant } from '../../consortium/signing/invariant.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import { baseEntry } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { usesBaseVersion } from '../../data/conflict/disclosure.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
+import { baseEntry } from '../../data/sketch/numbered-claims.js';
 import { idKeyOf } from '../../data/sketch/sketch-key.js';
-import type { ChainState } from '../config/chain.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
-import { CONSENSUS_TIMERS } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
 import { MISSING_TIMER, SliceReconstructor } from '../dispersal/slice-reconstructor.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
+import { type DecodedDraft, decodeDraft } from '../draft/decoded-draft.js';
+import type { AgreedSlices } from '../draft/draft.js';
+import { oprfResultSalt, type ProposalContents, resultSalt } from '../draft/draft.js';
+import { verifyDraftProofs } from '../draft/new-view.js';
 import type { Evidence } from '../evidence/format.js';
-import { type DecodedDraft, decodeDraft } from '../proposal/decoded-draft.js';
-import type { AgreedSlices } from '../proposal/draft.js';
-import { oprfResultSalt, type ProposalContents, resultSalt } from '../proposal/draft.js';
-import { verifyDraftProofs } from '../proposal/new-view.js';
+import { WANT_TIMER } from '../proposal/draft-fetcher.js';
 import { checkSeal } from '../seal/check-seal.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter, chainMismatch } from '../seal/sealed-epoch.js';
-import { invariant } from '../signing/invariant.js';
 import { proofStatuses } from '../statistics/proof-check.js';
-import { WANT_TIMER } from '../sync/draft-fetcher.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import type { ProofStatus } from '../wire/proofs.js';
 import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';

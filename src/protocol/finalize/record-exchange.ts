@@ -3,7 +3,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { decodeWireRecord, encodeWireRecord, oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import type { DecodedDraft } from '../proposal/decoded-draft.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
 import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/statements.js';
 

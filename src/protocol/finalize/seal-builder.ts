@@ -1,12 +1,12 @@
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
+import { statementDigest } from '../../consortium/signing/statement.js';
 import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
+import type { AgreedSlices, DraftHeader } from '../draft/draft.js';
 import { type Evidence, evidenceForSeal } from '../evidence/format.js';
-import type { AgreedSlices, DraftHeader } from '../proposal/draft.js';
 import { executorsOf, type ResultClaim, resultStatement, type Seal } from '../seal/seal.js';
-import { statementDigest } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/statements.js';
 

@@ -1,15 +1,24 @@
+import { generateOprfKey } from '../../consortium/dkg/in-process.js';
+import {
+  genesisCommitment,
+  Manifest,
+  type ManifestBody,
+  manifestDigest,
+} from '../../consortium/manifest/manifest.js';
+import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
+import {
+  DEFAULT_PARAMETERS,
+  defaultStatistics,
+  type ProtocolParameters,
+} from '../../consortium/manifest/parameters.js';
+import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
+import { methodsOf } from '../../consortium/signing/counting-suite.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { type Bls, ProvenKey, proveEach } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
 import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
-import { genesisCommitment, Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
-import { DEFAULT_PARAMETERS, defaultStatistics, type ProtocolParameters } from '../config/parameters.js';
-import type { ProofTerms } from '../config/proof-terms.js';
-import { generateOprfKey } from '../oprf/dkg/in-process.js';
-import type { OprfLimits } from '../oprf/terms.js';
-import { methodsOf } from '../signing/counting-suite.js';
-import type { Suite } from '../signing/suite.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
 

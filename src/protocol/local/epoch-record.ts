@@ -1,10 +1,11 @@
 // Collects what the banks of a dry run report and exchange during one epoch. Reports are computed from this record.
+
+import type { SignatureCounts } from '../../consortium/signing/counting-suite.js';
+import { slotKey } from '../../consortium/signing/slot.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Evidence } from '../evidence/format.js';
-import type { SignatureCounts } from '../signing/counting-suite.js';
-import { slotKey } from '../signing/slot.js';
 import type { Output, SealedOutput } from '../wire/effects.js';
 import type { Message } from '../wire/messages.js';
 import { type Traffic, trafficBetween, type Volume } from './traffic.js';

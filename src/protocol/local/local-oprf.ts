@@ -1,3 +1,4 @@
+import type { Suite } from '../../consortium/signing/suite.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -8,7 +9,6 @@ import { runOprfJob } from '../oprf/effects.js';
 import { isOprfRequest } from '../oprf/messages.js';
 import { oprfTermsOf, periodEndAt } from '../oprf/oprf.js';
 import { OprfServer } from '../oprf/server.js';
-import type { Suite } from '../signing/suite.js';
 import type { Consortium } from './consortium.js';
 import type { OprfRecord } from './epoch-record.js';
 

@@ -1,11 +1,12 @@
 // Issues receipts for the result of a dry run. It has the keys of all banks, so it waits for no signature and no OPRF server.
+
+import type { Suite } from '../../consortium/signing/suite.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { expectKnownOptions, optionError } from '../../data/option-error.js';
 import { keyTexts } from '../../data/schema/row.js';
 import { signRoot } from '../seal/receipts/cose.js';
 import { ReceiptIssuer, type SealedResult } from '../seal/receipts/issuer.js';
 import { type ReceiptDocument, type ReceiptError, receiptError } from '../seal/receipts/receipt.js';
-import type { Suite } from '../signing/suite.js';
 import type { Consortium } from './consortium.js';
 import { localTranscript } from './local-oprf.js';
 

@@ -4,12 +4,14 @@
 //
 // There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those, and reuses the other
 // files of this folder.
+
+import { EventQueue } from '../../consortium/machine/event-queue.js';
+import { countingSuite, type SignatureCounts } from '../../consortium/signing/counting-suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { siblingBases } from '../../data/base/base-store.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { nextTurn } from '../../data/records/row-loader.js';
 import { Bank } from '../bank.js';
-import { countingSuite, type SignatureCounts } from '../signing/counting-suite.js';
 import type { Input, Output } from '../wire/effects.js';
 import { messageCodec, messageTypeOf } from '../wire/message-codec.js';
 import { INCARNATION_LENGTH } from '../wire/statements.js';
@@ -30,7 +32,6 @@ import {
   recordDelivery,
   recordOutput,
 } from './epoch-record.js';
-import { EventQueue } from './event-queue.js';
 import { evaluateLocally } from './local-oprf.js';
 import { memoisedSuite } from './memoised-suite.js';
 import type { BankDataset, DryRunSetup } from './options.js';

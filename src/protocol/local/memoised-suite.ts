@@ -1,3 +1,5 @@
+import { methodsOf } from '../../consortium/signing/counting-suite.js';
+import type { DispersalScheme, Suite } from '../../consortium/signing/suite.js';
 import type { ProvenKey } from '../../crypto/bls/bls.js';
 import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
@@ -5,8 +7,6 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dispersal.js';
-import { methodsOf } from '../signing/counting-suite.js';
-import type { DispersalScheme, Suite } from '../signing/suite.js';
 
 /**
  * Returns a suite that computes each verification once for all banks of a dry run. A verification depends

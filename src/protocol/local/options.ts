@@ -1,10 +1,7 @@
 // The options that `reconcile` and the simulator share, and their validation.
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
-import { Dataset } from '../../data/records/dataset.js';
-import { isRowObject, type RowInput } from '../../data/schema/row.js';
-import type { Schema } from '../../data/schema/schema.js';
+
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
 import {
   defaultStatistics,
   PROFILES,
@@ -12,14 +9,18 @@ import {
   type ProtocolParameters,
   STATISTICS_MODES,
   type StatisticsMode,
-} from '../config/parameters.js';
-import { profileFault } from '../config/profile.js';
-import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../config/proof-terms.js';
-import { expectTolerance, maxFaults } from '../config/quorum.js';
+} from '../../consortium/manifest/parameters.js';
+import { profileFault } from '../../consortium/manifest/profile.js';
+import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../consortium/manifest/proof-terms.js';
+import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
+import { Dataset } from '../../data/records/dataset.js';
+import { isRowObject, type RowInput } from '../../data/schema/row.js';
+import type { Schema } from '../../data/schema/schema.js';
 import { oprfCost } from '../oprf/messages.js';
-import type { OprfLimits } from '../oprf/terms.js';
-import { loadSuite } from '../signing/load-suite.js';
-import type { Suite } from '../signing/suite.js';
 import type { DryRunProver } from './proof-host.js';
 import { describeRules, expectRules, type ResultRules, resultRulesOf } from './result-rules.js';
 

@@ -1,16 +1,16 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import {
+  developmentTerms,
+  maxProvenRows,
+  type ProofTerms,
+  verificationKeyOf,
+} from '../../consortium/manifest/proof-terms.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
 import { optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Manifest } from '../config/manifest.js';
-import {
-  developmentTerms,
-  maxProvenRows,
-  type ProofTerms,
-  verificationKeyOf,
-} from '../config/proof-terms.js';
 import { findFalseClaim } from '../statistics/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../wire/proofs.js';
 import type { ProofCost } from './epoch-record.js';

@@ -1,3 +1,5 @@
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
+import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -12,9 +14,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { expectTime, oprfProtocolError, oprfTermsOf, periodEndAt } from './oprf.js';
-import type { OprfTerms } from './terms.js';
 
 /** The record of granted evaluations with which an OPRF server starts. */
 export type OprfCountsSource =

@@ -1,3 +1,4 @@
+import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { copyBytes, expectAnyBytes, expectBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
@@ -16,7 +17,6 @@ import {
 } from './messages.js';
 import { checkParty, type OprfParty, oprfProtocolError, periodEndAt } from './oprf.js';
 import { MAX_JOBS } from './server.js';
-import type { OprfTerms } from './terms.js';
 import { oprfTranscriptCodec } from './transcript.js';
 
 /** The options of an {@link OprfClient}. */

@@ -1,3 +1,4 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, struct } from '../../crypto/encoding/encoding.js';
 import { identity } from '../../crypto/keys/identity.js';
@@ -5,7 +6,6 @@ import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { verifyShareEvaluation } from '../../crypto/oprf/threshold.js';
-import type { Manifest } from '../config/manifest.js';
 import { batchId, elementsCodec, MAX_OPRF_MESSAGE, openOprfMessage } from './messages.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 

@@ -1,5 +1,7 @@
 /** The signed messages between OPRF clients and servers. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { IdentityScheme } from '../../consortium/signing/suite.js';
 import {
   bytes,
   type Codec,
@@ -18,8 +20,6 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Evaluation, PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { blindedCount } from '../../crypto/oprf/threshold.js';
-import type { Manifest } from '../config/manifest.js';
-import type { IdentityScheme } from '../signing/suite.js';
 import type { OprfParty } from './oprf.js';
 
 /**

@@ -12,11 +12,11 @@
  * client and server share. The hash domains in this folder begin with `tag-`, which is part of the format.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
+import type { IdentityScheme } from '../../consortium/signing/suite.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../config/manifest.js';
-import type { IdentityScheme } from '../signing/suite.js';
-import type { OprfTerms } from './terms.js';
 
 /** The error of an OPRF client or server, or of the verification of its evidence or transcripts. */
 export interface OprfProtocolError {

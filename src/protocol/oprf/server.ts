@@ -1,3 +1,4 @@
+import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import type { Evaluation } from '../../crypto/oprf/dleq.js';
 import { publicShare } from '../../crypto/oprf/interpolation.js';
@@ -13,7 +14,6 @@ import {
   signOprfMessage,
 } from './messages.js';
 import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
-import type { OprfTerms } from './terms.js';
 
 /** The options of an {@link OprfServer}. */
 export interface OprfServerOptions extends OprfParty {

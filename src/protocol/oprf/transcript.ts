@@ -1,3 +1,5 @@
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
+import { commitmentsCodec } from '../../consortium/manifest/oprf-terms.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, fixed, list, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -5,9 +7,7 @@ import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
-import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { oprfProtocolError, oprfTermsOf } from './oprf.js';
-import { commitmentsCodec } from './terms.js';
 
 /** An input with its proven OPRF result under the key of a manifest. */
 export interface ProvenOprfOutput {

@@ -1,11 +1,15 @@
+import { deltaIn, paceOf } from '../../consortium/consensus/pacemaker.js';
+import { leaderOf } from '../../consortium/manifest/chain.js';
+import { compareSlots, type Slot } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
-import { leaderOf } from '../config/chain.js';
-import { deltaIn, paceOf } from '../consensus/pacemaker.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
 import type { EpochContext } from '../context.js';
-import { slicesStatement } from '../dispersal/slice-header.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import { compareSlots, type Slot } from '../signing/slot.js';
+import { attestationBallot, type EpochConsensus } from '../draft/attestations.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
+import { agreedUnanimously, type DraftHeader, draftDigest, electorateOf, isPartial } from '../draft/draft.js';
+import { slicesStatement } from '../slices/slice-header.js';
 import { requiresProving } from '../statistics/rows.js';
 import type {
   AcknowledgementMessage,
@@ -15,10 +19,6 @@ import type {
   RefusalMessage,
 } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proofs.js';
-import { attestationBallot, type EpochConsensus } from './attestations.js';
-import type { SignedCommitment } from './commitment.js';
-import type { DecodedDraft } from './decoded-draft.js';
-import { agreedUnanimously, type DraftHeader, draftDigest, electorateOf, isPartial } from './draft.js';
 import { matchesSignedColumn } from './draft-checks.js';
 import type { DraftStore } from './draft-store.js';
 import { InclusionTracker } from './inclusion.js';

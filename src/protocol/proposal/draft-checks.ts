@@ -1,23 +1,23 @@
+import { runOf } from '../../consortium/signing/run.js';
+import { LAST_DRAFT_INDEX } from '../../consortium/signing/slot.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { restoreTable } from '../../data/conflict/abridged.js';
 import { claimIn } from '../../data/conflict/base-version.js';
-import { checkColumn, encodeConflictTable, VERSION_DIGEST_LENGTH } from '../../data/conflict/conflict.js';
+import { checkColumn, encodeConflictTable } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
+import { VERSION_DIGEST_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import type { EpochContext } from '../context.js';
-import { runOf } from '../signing/run.js';
-import { LAST_DRAFT_INDEX } from '../signing/slot.js';
-import type { DraftMessage } from '../wire/messages.js';
-import type { NonAttester } from './attestations.js';
 import {
   commitmentStatement,
   isCommitmentFor,
   type SignedCommitment,
   verifyCommitment,
-} from './commitment.js';
-import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from './decoded-draft.js';
+} from '../commitment/commitment.js';
+import type { EpochContext } from '../context.js';
+import type { NonAttester } from '../draft/attestations.js';
+import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from '../draft/decoded-draft.js';
 import {
   classRule,
   type DraftProposal,
@@ -28,9 +28,10 @@ import {
   matchesHeader,
   maxTableRows,
   saltedRoot,
-} from './draft.js';
+} from '../draft/draft.js';
+import { isMadeUnder, type VerifiedNewView } from '../draft/new-view.js';
+import type { DraftMessage } from '../wire/messages.js';
 import { areInclusionRequestsBounded, differencesInRows, type InclusionTracker } from './inclusion.js';
-import { isMadeUnder, type VerifiedNewView } from './new-view.js';
 
 /** The reasons why a draft is not attested. */
 export type DraftRefusal =

@@ -1,6 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { commitmentStatement } from '../commitment/commitment.js';
 import type { EpochContext } from '../context.js';
-import { commitmentStatement } from './commitment.js';
 import {
   type AgreedSlices,
   agreedValue,
@@ -8,7 +8,7 @@ import {
   draftDigest,
   matchesHeader,
   type ProposalContents,
-} from './draft.js';
+} from '../draft/draft.js';
 
 /**
  * Stores the drafts of one epoch by digest, and maps each known consensus value to its contents: a draft and

@@ -11,10 +11,13 @@
  * Byzantine banks that withhold their requests together cost a view at most two drafts.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { runOf } from '../../consortium/signing/run.js';
+import { compareSlots } from '../../consortium/signing/slot.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { claimIn } from '../../data/conflict/base-version.js';
-import { type ConflictRow, KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
+import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
@@ -26,23 +29,21 @@ import {
 } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { SketchKey } from '../../data/sketch/sketch-key.js';
+import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import type { Manifest } from '../config/manifest.js';
-import { type EpochContext, verifyAndObserve } from '../context.js';
-import type { OwnData } from '../dispersal/own-data.js';
-import type { VersionDifferences } from '../dispersal/records-digest.js';
-import { runOf } from '../signing/run.js';
-import { compareSlots } from '../signing/slot.js';
-import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
-import { inclusionRequestStatement } from '../wire/statements.js';
 import {
   commitmentStatement,
   isCommitmentFor,
   type SignedCommitment,
   verifyCommitment,
-} from './commitment.js';
-import { commitmentIn, type DecodedDraft } from './decoded-draft.js';
-import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from './draft.js';
+} from '../commitment/commitment.js';
+import type { OwnData } from '../commitment/own-data.js';
+import type { VersionDifferences } from '../commitment/records-digest.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
+import { commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
+import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from '../draft/draft.js';
+import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
+import { inclusionRequestStatement } from '../wire/statements.js';
 import { addSymbols } from './sketch-exchange.js';
 
 /** A well-formed inclusion request, with the differences between its sender's records and this bank's. */

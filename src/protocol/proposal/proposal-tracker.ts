@@ -1,10 +1,10 @@
+import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
+import { leaderOf } from '../../consortium/manifest/chain.js';
+import { lastSlotIndex, type Slot, slotKey } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { leaderOf } from '../config/chain.js';
-import type { QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import { lastSlotIndex, type Slot, slotKey } from '../signing/slot.js';
+import { proposalStatement } from '../draft/draft.js';
 import type { ProposalNotice } from '../wire/messages.js';
-import { proposalStatement } from './draft.js';
 
 /**
  * Remembers the first proposal that this bank saw in each slot of the last two views. Two different proposals

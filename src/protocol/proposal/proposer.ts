@@ -1,29 +1,26 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { tableSize } from '../../data/base/claims.js';
-import { abridgeTable } from '../../data/conflict/abridged.js';
-import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
-import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
-import type { TimeoutCertificate } from '../consensus/certificate.js';
+import type { TimeoutCertificate } from '../../consortium/consensus/certificate.js';
 import {
   attestationTimeout,
   deltaIn,
   OBJECTION_DELAYS,
   paceOf,
   REFUSAL_DELAYS,
-} from '../consensus/pacemaker.js';
-import { type EpochContext, verifyAndObserve } from '../context.js';
-import { inRun } from '../signing/run.js';
-import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
-import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
-import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
-import { AttestationTally, type EpochConsensus, verifyAttestations } from './attestations.js';
-import type { Attester } from './attester.js';
+} from '../../consortium/consensus/pacemaker.js';
+import { inRun } from '../../consortium/signing/run.js';
+import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../../consortium/signing/slot.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { tableSize } from '../../data/base/claims.js';
+import { abridgeTable } from '../../data/conflict/abridged.js';
+import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import {
   commitmentStatement,
   isCommitmentFor,
   type SignedCommitment,
   verifyCommitment,
-} from './commitment.js';
+} from '../commitment/commitment.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
+import { AttestationTally, type EpochConsensus, verifyAttestations } from '../draft/attestations.js';
 import {
   agreedValue,
   classRule,
@@ -42,15 +39,18 @@ import {
   symbolsDigest,
   tableDigest,
   tableRule,
-} from './draft.js';
-import { commonSketch, type ValidInclusionRequest } from './inclusion.js';
+} from '../draft/draft.js';
 import {
   newViewStatement,
   saltVrfInput,
   seedVrfInput,
   type VerifiedNewView,
   verifyViewProofs,
-} from './new-view.js';
+} from '../draft/new-view.js';
+import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
+import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
+import type { Attester } from './attester.js';
+import { commonSketch, type ValidInclusionRequest } from './inclusion.js';
 import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from './sketch-exchange.js';
 
 /** Fires when commitments or parts of sketches are overdue. */

@@ -6,6 +6,8 @@
  * both sides compute, and the leader must reveal its own symbols to get more.
  */
 
+import { leaderOf } from '../../consortium/manifest/chain.js';
+import { runOf } from '../../consortium/signing/run.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
@@ -26,19 +28,17 @@ import {
   symbolsForRepeat,
 } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
-import { leaderOf } from '../config/chain.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
+import type { KeyedClaims } from '../commitment/keyed-claims.js';
+import type { VersionDifferences } from '../commitment/records-digest.js';
 import type { EpochContext } from '../context.js';
-import type { KeyedClaims } from '../dispersal/keyed-claims.js';
-import type { VersionDifferences } from '../dispersal/records-digest.js';
-import { runOf } from '../signing/run.js';
+import type { NonAttester } from '../draft/attestations.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
+import { rowsWithHiddenVersion } from '../draft/decoded-draft.js';
+import { differenceLimit } from '../draft/draft.js';
+import type { VerifiedNewView } from '../draft/new-view.js';
 import type { MessageOf, SketchPart } from '../wire/messages.js';
 import { hashSymbols, sketchStatement } from '../wire/statements.js';
-import type { NonAttester } from './attestations.js';
-import type { SignedCommitment } from './commitment.js';
-import type { DecodedDraft } from './decoded-draft.js';
-import { rowsWithHiddenVersion } from './decoded-draft.js';
-import { differenceLimit } from './draft.js';
-import type { VerifiedNewView } from './new-view.js';
 
 /**
  * Returns the most symbols that may accompany a commitment to `claims` claims. The leader has revealed

@@ -13,24 +13,18 @@
  * A bank takes part in fresh drafts of its own run only (`runs.ts`). It votes for a reproposal of any run.
  */
 
+import type { QuorumCertificate, TimeoutCertificate } from '../../consortium/consensus/certificate.js';
+import { leaderOf } from '../../consortium/manifest/chain.js';
+import { invariant } from '../../consortium/signing/invariant.js';
+import { runOf } from '../../consortium/signing/run.js';
+import { compareSlots, lastSlotIndex, type Slot } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
-import { leaderOf } from '../config/chain.js';
-import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import { badProof } from '../evidence/proof-evidence.js';
-import { invariant } from '../signing/invariant.js';
-import { runOf } from '../signing/run.js';
-import { compareSlots, lastSlotIndex, type Slot } from '../signing/slot.js';
-import { requiresProving } from '../statistics/rows.js';
-import type { DraftMessage, ForwardedDraft, MessageOf, NewViewMessage } from '../wire/messages.js';
-import type { ProofAnswer } from '../wire/proofs.js';
-import { sketchRequestStatement } from '../wire/statements.js';
-import { type EpochConsensus, verifyAttestations } from './attestations.js';
-import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attester.js';
-import type { SignedCommitment } from './commitment.js';
-import { type DecodedDraft, decodeDraft } from './decoded-draft.js';
+import { type EpochConsensus, verifyAttestations } from '../draft/attestations.js';
+import { type DecodedDraft, decodeDraft } from '../draft/decoded-draft.js';
 import {
   agreedUnanimously,
   agreedValue,
@@ -38,10 +32,16 @@ import {
   draftDigest,
   matchesHeader,
   type ProposalContents,
-} from './draft.js';
+} from '../draft/draft.js';
+import { newViewStatement, type VerifiedNewView, verifyViewProofs } from '../draft/new-view.js';
+import { badProof } from '../evidence/proof-evidence.js';
+import { requiresProving } from '../statistics/rows.js';
+import type { DraftMessage, ForwardedDraft, MessageOf, NewViewMessage } from '../wire/messages.js';
+import type { ProofAnswer } from '../wire/proofs.js';
+import { sketchRequestStatement } from '../wire/statements.js';
+import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attester.js';
 import { checkDraft, restoreDraft } from './draft-checks.js';
 import type { DraftStore } from './draft-store.js';
-import { newViewStatement, type VerifiedNewView, verifyViewProofs } from './new-view.js';
 import type { ProposalTracker } from './proposal-tracker.js';
 import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './proposer.js';
 import { type LeaderSketchAudit, SketchResponder } from './sketch-exchange.js';

@@ -3,14 +3,14 @@
  * acknowledgements of slices.
  */
 
+import { deltaIn, paceOf, provingTimeIn } from '../../consortium/consensus/pacemaker.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
+import { acknowledgementStatement } from '../draft/attestations.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
+import { areHoldings, type DraftHeader, draftDigest } from '../draft/draft.js';
 import type { AcknowledgementMessage, ForwardedDraft } from '../wire/messages.js';
-import { acknowledgementStatement } from './attestations.js';
-import type { DecodedDraft } from './decoded-draft.js';
-import { areHoldings, type DraftHeader, draftDigest } from './draft.js';
 
 /** The prefix of the timers that mark the proof deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';

@@ -1,6 +1,6 @@
-import type { Manifest } from '../config/manifest.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { checkEvidence } from '../evidence/evidence.js';
-import type { Suite } from '../signing/suite.js';
 import { checkSealWith, type Seal, type VerifiedSeal } from './seal.js';
 
 /**

@@ -1,5 +1,6 @@
 // The checks of evidence and of reconfigurations, which verifier.ts imports on demand. A bundler keeps every export of a module
 // that is imported dynamically, so this one has only what `verifySeal` can need.
-export { manifestInForce } from '../reconfiguration/document.js';
-export { defaultSuite } from '../signing/suite.js';
+
+export { defaultSuite } from '../../consortium/signing/suite.js';
 export { checkSeal } from './check-seal.js';
+export { manifestInForce } from './reconfiguration-document.js';

@@ -3,22 +3,17 @@
  * into one document.
  */
 
+import { type ManifestDocument, matchesJson, readManifest } from '../../consortium/manifest/documents.js';
+import { type Manifest, type ManifestBody, manifestDigest } from '../../consortium/manifest/manifest.js';
+import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import { allPartitions } from '../../data/schema/partition.js';
-import { type Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
-import { runOf, scheduledTimeOf } from '../signing/run.js';
-import type { Suite } from '../signing/suite.js';
 import { checkSeal } from './check-seal.js';
-import {
-  type ManifestDocument,
-  matchesJson,
-  readManifest,
-  readSeal,
-  type SealDocument,
-} from './documents.js';
+import { readSeal, type SealDocument } from './documents.js';
 import type { VerifiedSeal } from './seal.js';
 
 /** The reasons why a list of seals does not cover one whole table. */

@@ -7,16 +7,22 @@
  * partitions, and proves single rows under a seal (`receipts/`).
  */
 
+import {
+  certificateCodec,
+  type QuorumCertificate,
+  verifyCertificate,
+} from '../../consortium/consensus/certificate.js';
+import { baseSummaryCodec, parentOf } from '../../consortium/manifest/chain.js';
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
+import { inRun, runOf } from '../../consortium/signing/run.js';
+import { type Statement, statementDigest } from '../../consortium/signing/statement.js';
+import type { SignatureSuite } from '../../consortium/signing/suite.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
-import { baseSummaryCodec, parentOf } from '../config/chain.js';
-import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
-import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
 import {
   type AgreedSlices,
   agreedCodec,
@@ -26,10 +32,8 @@ import {
   draftDigest,
   draftHeaderCodec,
   minSummedDealers,
-} from '../proposal/draft.js';
-import { inRun, runOf } from '../signing/run.js';
-import { type Statement, statementDigest } from '../signing/statement.js';
-import type { SignatureSuite } from '../signing/suite.js';
+} from '../draft/draft.js';
+import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
 
 /** The reasons to refuse a seal. */
 export type SealError =

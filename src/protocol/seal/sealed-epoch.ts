@@ -1,10 +1,10 @@
+import { type ChainContext, type ChainState, nextChain } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import { type ChainContext, type ChainState, nextChain } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
-import { leaderOutputOf } from '../proposal/new-view.js';
+import { leaderOutputOf } from '../draft/new-view.js';
 import { checkSeal } from './check-seal.js';
 import { type Seal, sealCodec } from './seal.js';
 

@@ -3,12 +3,12 @@
  * is imported on demand. test/package/bundles.test.ts limits the size of what this file imports.
  */
 
+import { readManifest } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { SignatureSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectList, expectObject, wrongType } from '../../crypto/encoding/argument.js';
 import { identity } from '../../crypto/keys/identity.js';
-import type { Manifest } from '../config/manifest.js';
-import type { SignatureSuite } from '../signing/suite.js';
-import { readManifest } from './documents.js';
 
 /**
  * The options for verifying a seal or a receipt.

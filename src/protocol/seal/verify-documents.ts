@@ -1,6 +1,7 @@
 // The functions of `concordat/verify` other than `verifySeal`, which has its own file because the root entry exports it too.
+
+import { readManifest } from '../../consortium/manifest/documents.js';
 import { expectList } from '../../crypto/encoding/argument.js';
-import { readManifest } from './documents.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';
 import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.js';

@@ -1,3 +1,4 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -10,13 +11,12 @@ import {
   rowCommitment,
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
-import { baseEntry } from '../../data/base/numbered-claims.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
-import type { Manifest } from '../config/manifest.js';
-import type { OwnData } from '../dispersal/own-data.js';
-import { commitmentIn, type DecodedDraft } from '../proposal/decoded-draft.js';
+import { baseEntry } from '../../data/sketch/numbered-claims.js';
+import type { OwnData } from '../commitment/own-data.js';
+import { commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
 import type { ProofStatus } from '../wire/proofs.js';
 import {
   areProofsDue,

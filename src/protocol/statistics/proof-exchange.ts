@@ -1,3 +1,5 @@
+import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../../consortium/signing/slot.js';
+import type { Statement } from '../../consortium/signing/statement.js';
 import { wrongType } from '../../crypto/encoding/argument.js';
 import { equalBytes, eraseBytes, joinBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
@@ -11,11 +13,9 @@ import {
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import type { AcceptedSlices } from '../dispersal/slice-check.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
 import { claimStatement } from '../evidence/proof-evidence.js';
-import type { DecodedDraft } from '../proposal/decoded-draft.js';
-import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../signing/slot.js';
-import type { Statement } from '../signing/statement.js';
+import type { AcceptedSlices } from '../slices/slice-check.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer, ProofMessage } from '../wire/proofs.js';
 import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';

@@ -1,8 +1,9 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { provenColumns } from '../../consortium/manifest/proof-terms.js';
 import { joinBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
-import { baseEntry } from '../../data/base/numbered-claims.js';
 import { claimIn } from '../../data/conflict/base-version.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -11,10 +12,9 @@ import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { valueError } from '../../data/schema/value.js';
-import type { Manifest } from '../config/manifest.js';
-import { provenColumns } from '../config/proof-terms.js';
-import type { OwnData } from '../dispersal/own-data.js';
-import type { DecodedDraft } from '../proposal/decoded-draft.js';
+import { baseEntry } from '../../data/sketch/numbered-claims.js';
+import type { OwnData } from '../commitment/own-data.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
 
 /** A row of the conflict table in which a given input bank holds a record. */
 export interface HeldRow {

@@ -7,6 +7,7 @@
  * give the totals. The other files of this folder add optional Groth16 proofs that the shared statistics fit the dealer's records.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { concatBytes, eraseBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { WIDE_LENGTH } from '../../crypto/groups/babyjubjub.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
@@ -18,9 +19,8 @@ import {
   type VerifiableSharing,
 } from '../../crypto/sharing/verifiable-sharing.js';
 import { scalarsToStatistics } from '../../data/records/statistics.js';
-import type { Manifest } from '../config/manifest.js';
+import type { OwnData } from '../commitment/own-data.js';
 import type { EpochContext } from '../context.js';
-import type { OwnData } from '../dispersal/own-data.js';
 
 /**
  * Shares a bank's statistics and their blinding among all banks. The coefficients are derived from the commitment too, because

@@ -7,12 +7,12 @@
  * empty disk fetches everything. `BaseServer` answers the requests.
  */
 
+import { invariant } from '../../consortium/signing/invariant.js';
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { HASH_LENGTH, rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { Base, BaseReceiver, BaseStore, BaseSummary } from '../../data/base/base.js';
 import { digestAt, hashEncodedLeaves } from '../../data/base/leaf.js';
 import type { BankContext } from '../context.js';
-import { invariant } from '../signing/invariant.js';
 import {
   type BasePartMessage,
   bytesOfChildren,

@@ -1,6 +1,6 @@
+import { type ChainState, chainCodec } from '../../consortium/manifest/chain.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { type ChainState, chainCodec } from '../config/chain.js';
 import type { CheckpointOffer } from '../wire/messages.js';
 
 /**

@@ -7,9 +7,9 @@
  * fetches a missing draft within one epoch.
  */
 
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { ChainState } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
 import type { BankContext } from '../context.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../finalize/common-records-sync.js';
 import type { Seal } from '../seal/seal.js';

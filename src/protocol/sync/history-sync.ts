@@ -1,8 +1,8 @@
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { ChainState } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
 import type { BankContext } from '../context.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../seal/sealed-epoch.js';
 import type { CheckpointOffer, HistoryRequestMessage, MessageOf } from '../wire/messages.js';

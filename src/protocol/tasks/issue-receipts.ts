@@ -1,10 +1,10 @@
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keyTexts } from '../../data/schema/row.js';
-import type { Manifest } from '../config/manifest.js';
+import { sealedOutcome } from '../finalize/sealed-outcome.js';
 import type { RootSignature } from '../seal/receipts/cose.js';
 import { ReceiptIssuer } from '../seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../seal/receipts/receipt.js';
-import { sealedOutcome } from '../seal/sealed-outcome.js';
-import { loadSuite } from '../signing/load-suite.js';
 import type { SealedOutput } from '../wire/effects.js';
 
 /**

@@ -1,6 +1,6 @@
-import type { Manifest } from '../config/manifest.js';
-import { readManifest } from '../seal/documents.js';
-import { loadSuite } from '../signing/load-suite.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 
 /**
  * Reads a manifest from its JSON document, and verifies every key and signature in it. That shows that the banks

@@ -3,23 +3,23 @@
  * receipts, check evidence. They load the cryptographic backends and draw randomness themselves, so nothing in the
  * core imports them.
  *
- * This file runs the three rounds of `config/setup.ts` for one bank, in memory.
+ * This file runs the three rounds of `consortium/setup/setup.ts` for one bank, in memory.
  */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Schema } from '../../data/schema/schema.js';
-import type { Manifest, ManifestBody } from '../config/manifest.js';
+import { createDkgOffer, type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
+import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import type { Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
+import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
+import { privacyNotice } from '../../consortium/manifest/profile.js';
+import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import {
   type GenesisReveal,
   keySharingOf,
   type ManifestProposal,
   proposalDigest,
-} from '../config/manifest-proposal.js';
-import type { Profile, ProtocolParameters } from '../config/parameters.js';
-import { privacyNotice } from '../config/profile.js';
-import { expectTolerance, maxFaults } from '../config/quorum.js';
-import { readRoles } from '../config/role-documents.js';
+} from '../../consortium/setup/manifest-proposal.js';
+import { readRoles } from '../../consortium/setup/role-documents.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -30,18 +30,18 @@ import {
   setupKeys,
   signManifest,
   withProfileDefaults,
-} from '../config/setup.js';
+} from '../../consortium/setup/setup.js';
 import {
   keysDocument,
   readSetupRound,
   revealDocument,
   signatureDocument,
-} from '../config/setup-documents.js';
+} from '../../consortium/setup/setup-documents.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Schema } from '../../data/schema/schema.js';
 import { freshBytes } from '../local/consortium.js';
-import { createDkgOffer, type DkgContribution, dkgPredecessorOf } from '../oprf/dkg/offer.js';
-import { nextKeyVersion } from '../oprf/dkg/resharing-rules.js';
-import { loadSuite } from '../signing/load-suite.js';
-import type { Suite } from '../signing/suite.js';
 
 /**
  * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets` and

@@ -1,10 +1,10 @@
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import { type Manifest, manifestDigest } from '../../consortium/manifest/manifest.js';
+import { assembleManifest, setupError } from '../../consortium/setup/setup.js';
+import { readSetupRound, signatureDocument } from '../../consortium/setup/setup-documents.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { type Manifest, manifestDigest } from '../config/manifest.js';
-import { assembleManifest, setupError } from '../config/setup.js';
-import { readSetupRound, signatureDocument } from '../config/setup-documents.js';
 import { partitionBodies } from '../seal/partitions.js';
-import { loadSuite } from '../signing/load-suite.js';
 
 /**
  * Signs the manifests of all partitions of a table as one bank. They differ from the given manifest only in the

@@ -1,8 +1,8 @@
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { checkEvidence } from '../evidence/evidence.js';
 import { type Evidence, evidenceCodec, evidenceName } from '../evidence/format.js';
-import { readManifest } from '../seal/documents.js';
-import { loadSuite } from '../signing/load-suite.js';
 
 /**
  * Encodes evidence as bytes, to store it or to pass it to somebody who checks it with {@link verifyEvidence}.

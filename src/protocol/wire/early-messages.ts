@@ -1,5 +1,5 @@
-import { type ChainState, leaderOf } from '../config/chain.js';
-import { compareSlots, LAST_DRAFT_INDEX, type Slot } from '../signing/slot.js';
+import { type ChainState, leaderOf } from '../../consortium/manifest/chain.js';
+import { compareSlots, LAST_DRAFT_INDEX, type Slot } from '../../consortium/signing/slot.js';
 import type { Message } from './messages.js';
 import { addressOf, type EpochPosition, type MessageAddress, routeOf } from './routing.js';
 

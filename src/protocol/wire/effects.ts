@@ -1,15 +1,16 @@
+import type { StepEffects } from '../../consortium/machine/effects.js';
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Slot } from '../../consortium/signing/slot.js';
 import type { BaseRow, BaseSummary } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { ChainState } from '../config/chain.js';
-import type { Manifest } from '../config/manifest.js';
+import type { DraftProposal } from '../draft/draft.js';
 import type { Evidence } from '../evidence/format.js';
-import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
-import type { Slot } from '../signing/slot.js';
 import type { CheckpointOffer } from './messages.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from './proofs.js';
 
@@ -130,33 +131,6 @@ export interface HistoryRequest {
   readonly incarnation: Uint8Array;
   /** The index of the requesting bank, which alone receives the response. */
   readonly to: number;
-}
-
-/**
- * A message that the host must send to one bank, over an authenticated and confidential link.
- *
- * @category Hosting a bank
- * @stable
- */
-export interface OutgoingMessage {
-  /** The index of the receiver. */
-  readonly to: number;
-  /** The encoded message. */
-  readonly bytes: Uint8Array;
-}
-
-/**
- * A request to set the timer `id` to fire `after` milliseconds from now, or to cancel it. It replaces an earlier
- * timer with that id.
- *
- * @category Hosting a bank
- * @stable
- */
-export interface TimerRequest {
-  /** The id of the timer, unique within this bank. It comes back in a `timer` input. */
-  readonly id: string;
-  /** Milliseconds from now, 0 or more; null cancels. */
-  readonly after: number | null;
 }
 
 /**
@@ -287,26 +261,6 @@ export type Output =
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
 /**
- * The effects of one step of a state machine, in the order in which a host carries them out. `O` is the type of
- * its events.
- *
- * @category Hosting a bank
- * @stable
- */
-export interface StepEffects<O> {
-  /**
-   * Entries to append to the write-ahead log. They must be durable before any message of this step is sent.
-   */
-  readonly persist: readonly Uint8Array[];
-  /** Messages to other banks. */
-  readonly send: readonly OutgoingMessage[];
-  /** Timers to set or to cancel. */
-  readonly timers: readonly TimerRequest[];
-  /** Events for the host, in order. */
-  readonly output: readonly O[];
-}
-
-/**
  * The effects of one step of a bank. The host makes `persist` durable, then hands `send` to the network, then
  * sets `timers`. A signature appears in `send` only if its statement is in `persist` of this or an earlier
  * step. Statements of which a bank may sign any number, such as requests, are not logged.
@@ -323,38 +277,3 @@ export type Effects = StepEffects<Output>;
  * @stable
  */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
-
-/** Collects the effects of one step, of a bank or of another state machine. */
-export class Outbox<O = Output> {
-  #persist: Uint8Array[] = [];
-  #send: OutgoingMessage[] = [];
-  #timers: TimerRequest[] = [];
-  #output: O[] = [];
-
-  persist(entry: Uint8Array): void {
-    this.#persist.push(entry);
-  }
-
-  send(to: number, bytes: Uint8Array): void {
-    this.#send.push({ to, bytes });
-  }
-
-  /** Sets timer `id` to fire after `after` milliseconds, replacing an earlier one; null cancels it. */
-  timer(id: string, after: number | null): void {
-    this.#timers.push({ id, after });
-  }
-
-  output(output: O): void {
-    this.#output.push(output);
-  }
-
-  /** Returns the effects collected so far, and empties the outbox. */
-  take(): StepEffects<O> {
-    const effects = { persist: this.#persist, send: this.#send, timers: this.#timers, output: this.#output };
-    this.#persist = [];
-    this.#send = [];
-    this.#timers = [];
-    this.#output = [];
-    return effects;
-  }
-}

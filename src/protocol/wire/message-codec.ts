@@ -1,3 +1,10 @@
+import {
+  certificateCodec,
+  timeoutCertificateCodec,
+  VOTE_PHASES,
+} from '../../consortium/consensus/certificate.js';
+import { baseSummaryCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
+import { slotCodec } from '../../consortium/signing/slot.js';
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import {
   bool,
@@ -16,13 +23,8 @@ import {
 import type { Slice } from '../../crypto/slices/slices.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
-import { baseSummaryCodec, checkpointsCodec } from '../config/chain.js';
-import { certificateCodec, timeoutCertificateCodec, VOTE_PHASES } from '../consensus/certificate.js';
-import { sliceCodecs, slicesHeaderPartCodec } from '../dispersal/slice-header.js';
-import { evidenceCodec } from '../evidence/format.js';
-import { signedStatementCodec } from '../evidence/signed-statement.js';
-import { attestationsCodec } from '../proposal/attestations.js';
-import { signedCommitmentCodec } from '../proposal/commitment.js';
+import { signedCommitmentCodec } from '../commitment/commitment.js';
+import { attestationsCodec } from '../draft/attestations.js';
 import {
   contentsCodec,
   draftCodec,
@@ -31,9 +33,11 @@ import {
   MAX_SKETCH_BYTES,
   MAX_TABLE_ROWS,
   scalarsCodec,
-} from '../proposal/draft.js';
+} from '../draft/draft.js';
+import { evidenceCodec } from '../evidence/format.js';
+import { signedStatementCodec } from '../evidence/signed-statement.js';
 import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
-import { slotCodec } from '../signing/slot.js';
+import { sliceCodecs, slicesHeaderPartCodec } from '../slices/slice-header.js';
 import { basePartCodec, baseRequestCodec } from './base-messages.js';
 import type {
   AcknowledgementMessage,

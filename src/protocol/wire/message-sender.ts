@@ -1,7 +1,7 @@
+import type { ConsensusSender } from '../../consortium/consensus/host.js';
+import type { Outbox } from '../../consortium/machine/effects.js';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
-import type { ConsensusSender } from '../consensus/host.js';
-import type { Holding } from '../proposal/draft.js';
-import type { Outbox } from './effects.js';
+import type { Holding } from '../draft/draft.js';
 import { messageCodec } from './message-codec.js';
 import type { Message, ProposalNotice } from './messages.js';
 
@@ -16,7 +16,7 @@ export class MessageSender {
   constructor(
     private readonly banks: number,
     private readonly self: number,
-    private readonly outbox: Outbox,
+    private readonly outbox: Outbox<unknown>,
   ) {
     this.#codec = messageCodec(banks);
   }

@@ -4,20 +4,20 @@
  * inputs and effects of a step, and the write-ahead log.
  */
 
+import type { QuorumCertificate, TimeoutCertificate } from '../../consortium/consensus/certificate.js';
+import type { Timeout } from '../../consortium/consensus/host.js';
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Slot } from '../../consortium/signing/slot.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import type { Totals } from '../../data/outcome/outcome.js';
-import type { ChainState } from '../config/chain.js';
-import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
-import type { Timeout } from '../consensus/host.js';
-import type { Envelope, SlicesHeaderPart } from '../dispersal/slice-header.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
+import type { Acknowledgement, Attestations, EpochVote } from '../draft/attestations.js';
+import type { DraftHeader, DraftProposal, ProposalContents } from '../draft/draft.js';
 import type { Evidence } from '../evidence/format.js';
 import type { SignedStatement } from '../evidence/signed-statement.js';
-import type { Acknowledgement, Attestations, EpochVote } from '../proposal/attestations.js';
-import type { SignedCommitment } from '../proposal/commitment.js';
-import type { DraftHeader, DraftProposal, ProposalContents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
-import type { Slot } from '../signing/slot.js';
+import type { Envelope, SlicesHeaderPart } from '../slices/slice-header.js';
 import type { BasePartMessage, BaseRequestMessage } from './base-messages.js';
 import type { ProofMessage } from './proofs.js';
 

@@ -1,7 +1,7 @@
+import { type Slot, slotCodec } from '../../consortium/signing/slot.js';
 import { bytes, type Codec, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
 import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
-import { type Slot, slotCodec } from '../signing/slot.js';
 
 /**
  * A dealer's proof that its statistics are those of the common records plus its records in the conflict

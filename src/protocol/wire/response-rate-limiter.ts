@@ -1,4 +1,4 @@
-import type { Outbox } from './effects.js';
+import type { Outbox } from '../../consortium/machine/effects.js';
 
 /** Fires when the buckets may be refilled. */
 export const RATE_LIMIT_TIMER = 'rateLimiter';
@@ -46,7 +46,7 @@ export class ResponseRateLimiter {
   #armed = false;
 
   constructor(
-    private readonly outbox: Outbox,
+    private readonly outbox: Outbox<unknown>,
     private readonly delta: number,
   ) {}
 

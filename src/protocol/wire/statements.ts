@@ -1,12 +1,12 @@
 /** The statements that banks sign in requests and sketches, and the bounds on those messages. */
 
+import type { Statement } from '../../consortium/signing/statement.js';
 import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
-import { hashedSketchStatement } from '../proposal/attestations.js';
-import { MAX_TABLE_ROWS } from '../proposal/draft.js';
-import type { Statement } from '../signing/statement.js';
+import { hashedSketchStatement } from '../draft/attestations.js';
+import { MAX_TABLE_ROWS } from '../draft/draft.js';
 import type {
   CommonSketchRequestMessage,
   FetchMessage,

@@ -1,3 +1,19 @@
+import {
+  certificateCodec,
+  type QuorumCertificate,
+  type TimeoutCertificate,
+  timeoutCertificateCodec,
+} from '../../consortium/consensus/certificate.js';
+import type { Outbox } from '../../consortium/machine/effects.js';
+import { runOfStatement } from '../../consortium/signing/run.js';
+import {
+  REPEATABLE,
+  type Statement,
+  statementCodec,
+  statementDigest,
+  statementKey,
+} from '../../consortium/signing/statement.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -12,31 +28,15 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
-import {
-  certificateCodec,
-  type QuorumCertificate,
-  type TimeoutCertificate,
-  timeoutCertificateCodec,
-} from '../consensus/certificate.js';
+import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
+import { contentsCodec, type ProposalContents } from '../draft/draft.js';
+import { type Evidence, evidenceCodec } from '../evidence/format.js';
 import {
   type AvidFragment,
   avidFragmentCodec,
   type SlicesHeaderPart,
   slicesHeaderPartCodec,
-} from '../dispersal/slice-header.js';
-import { type Evidence, evidenceCodec } from '../evidence/format.js';
-import { contentsCodec, type ProposalContents } from '../proposal/draft.js';
-import { runOfStatement } from '../signing/run.js';
-import {
-  REPEATABLE,
-  type Statement,
-  statementCodec,
-  statementDigest,
-  statementKey,
-} from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
-import type { Outbox } from './effects.js';
+} from '../slices/slice-header.js';
 import { MAX_FETCH } from './statements.js';
 
 /** The reasons why the log refuses a signature. */
@@ -211,7 +211,7 @@ export class WriteAheadLog {
       readonly consortiumId: Uint8Array;
       readonly secrets: BankSecrets;
       readonly suite: Suite;
-      readonly outbox: Outbox;
+      readonly outbox: Outbox<unknown>;
     },
   ) {
     this.#codec = logEntryCodec(options.banks);

@@ -1,5 +1,6 @@
+import { shownKey, sortedBreaks } from '../model/break-order.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
-import { csvLine, joinedNames, neutralise } from './formats.js';
+import { csvLine, joinedNames, neutralise } from '../text/formats.js';
 
 /** The options of {@link breaksCsv}. */
 export interface BreaksStyle {
@@ -112,42 +113,3 @@ function candidatesOf({ state, about, sides }: Pick<NamedBreak, 'state' | 'about
     .filter(({ hasRecord, holds }) => (hasRecord || about === 'existence') && holds !== 'empty')
     .sort((a, b) => b.banks.length - a.banks.length);
 }
-
-/** The states of breaks, starting with those that most need a person's attention. */
-export const URGENCY: readonly NamedBreak['state'][] = ['unresolved', 'unvouched', 'divergent'];
-
-/** Sorts breaks for display: by {@link URGENCY}, then by key, then by field. */
-export function sortedBreaks(breaks: readonly NamedBreak[]): NamedBreak[] {
-  return [...breaks].sort(
-    (a, b) =>
-      URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state) ||
-      compareKeyText(a.keyText ?? shownKey(a), b.keyText ?? shownKey(b)) ||
-      compareText(a.field ?? '', b.field ?? ''),
-  );
-}
-
-/** Returns the key of a break in the form that every bank may see: its text, or else its id. */
-export function shownKey({ key, id, state }: Pick<NamedBreak, 'key' | 'id' | 'state'>): string {
-  return state === 'unvouched' || key === null ? id : key;
-}
-
-/** Matches a key that is a decimal number, with at most as many digits as a field can have. */
-const NUMBER = /^(-?)([0-9]{1,154})(?:\.([0-9]{1,38}))?$/;
-
-/**
- * Compares key texts: numbers first and by size, then other texts by UTF-16 code units, which does not depend
- * on the locale.
- */
-export function compareKeyText(a: string, b: string): number {
-  if (a === b) return 0;
-  const x = NUMBER.exec(a);
-  const y = NUMBER.exec(b);
-  if (!x || !y) return x ? -1 : y ? 1 : compareText(a, b);
-  const digits = Math.max(x[3]?.length ?? 0, y[3]?.length ?? 0);
-  const unitsOf = ([, sign, whole, fraction = '']: RegExpExecArray): bigint =>
-    BigInt(`${sign}${whole}${fraction.padEnd(digits, '0')}`);
-  return Math.sign(Number(unitsOf(x) - unitsOf(y))) || compareText(a, b);
-}
-
-/** Compares two texts by UTF-16 code units. */
-const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

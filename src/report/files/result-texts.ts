@@ -4,10 +4,10 @@
 import type { FieldDecision } from '../../data/outcome/decide.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
-import type { BadRow } from '../../sources/table/table-error.js';
+import type { BadRow } from '../../sources/table-error.js';
+import { compareKeyText } from '../model/break-order.js';
 import type { NamedExplanation } from '../model/outcome-details.js';
-import { compareKeyText } from './breaks-csv.js';
-import { csvLine, neutralise } from './formats.js';
+import { csvLine, neutralise } from '../text/formats.js';
 
 /** The treatment of cells that a spreadsheet would run as formulas. */
 export interface CellStyle {

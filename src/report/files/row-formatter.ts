@@ -4,12 +4,12 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import { GrowableBuffer } from '../../data/paged/paged-records.js';
 import { valueEnd } from '../../data/records/number-columns.js';
-import { cellCodec, partialRecordCodec } from '../../data/records/record.js';
 import { civilFromDays, quotient } from '../../data/schema/date.js';
 import { smallNumber } from '../../data/schema/integer.js';
+import { cellCodec, partialRecordCodec } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { csvCell, neutralise } from './formats.js';
+import { csvCell, neutralise } from '../text/formats.js';
 import type { CellStyle } from './result-texts.js';
 
 /** A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an undecided one. */

@@ -3,7 +3,7 @@
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { type KeyedText, sortTexts } from '../../system/external-sort.js';
-import { csvLine } from './formats.js';
+import { csvLine } from '../text/formats.js';
 import type { CellStyle } from './result-texts.js';
 import { RowFormatter, type TableRow } from './row-formatter.js';
 

@@ -9,6 +9,8 @@
 
 import { basename, dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
+import { hex } from '../../consortium/manifest/document-shapes.js';
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -27,16 +29,14 @@ import { hashEncodedLeaves, MAX_LEAF_BYTES, rowOf } from '../../data/base/leaf.j
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { type Result, type ResultList, resultListCodec, storedRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
-import { hex } from '../../protocol/config/document-shapes.js';
-import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { receiptError } from '../../protocol/seal/receipts/receipt.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { inputError } from '../../system/errors.js';
 import { InputFile, readJson } from '../../system/input.js';
 import type { FileContent } from '../../system/output.js';
+import { jsonText } from '../text/formats.js';
 import { asVerification } from '../text/not-verified.js';
-import { jsonText } from './formats.js';
 import type { CellStyle } from './result-texts.js';
 import { CHANGES_FILE, reconciledCsv, TABLE_FILE } from './table-csv.js';
 

@@ -1,10 +1,12 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
-import { isAgreedAbsent, ownSide, URGENCY } from '../files/breaks-csv.js';
+import { isAgreedAbsent, ownSide } from '../files/breaks-csv.js';
 import type { ContestedField } from '../files/result-texts.js';
+import type { BreakAnalysis } from '../model/break-analysis.js';
+import { URGENCY } from '../model/break-order.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
-import { clipped as shortened } from '../terminal/printable.js';
-import { type BreakAnalysis, patternInWords } from '../text/advice.js';
+import { patternInWords } from '../text/bank-words.js';
 import { counted, distance, grouped } from '../text/numbers.js';
+import { clipped as shortened } from '../text/printable.js';
 import { type Html, html } from './html.js';
 import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
 

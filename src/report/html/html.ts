@@ -1,4 +1,4 @@
-import { printable } from '../terminal/printable.js';
+import { printable } from '../text/printable.js';
 
 /**
  * Markup that is safe to insert into a page. Only {@link html} and {@link trusted} create it, so text cannot

@@ -1,6 +1,6 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Differences } from '../model/differences.js';

@@ -1,4 +1,4 @@
-import { printable } from '../terminal/printable.js';
+import { printable } from '../text/printable.js';
 import type { Figure } from './figures.js';
 import { type Html, html, trusted } from './html.js';
 import { hashSource, type PageScript, pageScripts, scriptJson } from './scripts.js';

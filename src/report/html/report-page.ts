@@ -1,5 +1,5 @@
+import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import type { Differences } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Report, Timeline } from '../model/report.js';

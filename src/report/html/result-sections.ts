@@ -1,11 +1,11 @@
-import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
 import type { ContestedField } from '../files/result-texts.js';
 import { contestedFields } from '../files/result-texts.js';
+import type { BreakAnalysis } from '../model/break-analysis.js';
+import { analysisOf } from '../model/break-analysis.js';
+import { shownKey, sortedBreaks } from '../model/break-order.js';
 import type { Differences } from '../model/differences.js';
 import { differencesOf } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
-import type { BreakAnalysis } from '../text/advice.js';
-import { analysisOf } from '../text/advice.js';
 import type { ResultSummary } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
 import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';

@@ -1,6 +1,6 @@
 import type { SimilarKeys } from '../../data/advice/similar-keys.js';
-import { compareKeyText, shownKey } from '../files/breaks-csv.js';
-import { analysisOf } from '../text/advice.js';
+import { analysisOf } from './break-analysis.js';
+import { compareKeyText, shownKey } from './break-order.js';
 import type { Distance, NamedBreak, OutcomeDetails } from './outcome-details.js';
 
 /** A number of keys attributed to a name, such as a bank's or a field's. */

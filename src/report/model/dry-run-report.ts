@@ -1,5 +1,8 @@
 // Builds the report and the outcome of a dry run from what its last epoch recorded. `dryRun` returns them as they are; the
 // simulator adds its own measurements.
+
+import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Result } from '../../data/outcome/result.js';
 import { checkEvidence } from '../../protocol/evidence/evidence.js';
@@ -7,14 +10,8 @@ import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { DryRunSetup } from '../../protocol/local/options.js';
-import {
-  type ManifestDocument,
-  manifestDocument,
-  type SealDocument,
-  sealDocument,
-} from '../../protocol/seal/documents.js';
+import { type SealDocument, sealDocument } from '../../protocol/seal/documents.js';
 import { type RootSignature, signRoot } from '../../protocol/seal/receipts/cose.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import { bankStates } from './bank-state.js';
 import { epochReport } from './epoch-report.js';
 import { nameOutcome, type OutcomeDetails } from './outcome-details.js';

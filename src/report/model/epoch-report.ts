@@ -1,9 +1,9 @@
+import { certificateCodec } from '../../consortium/consensus/certificate.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { certificateCodec } from '../../protocol/consensus/certificate.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
 import { oprfReport } from './oprf-report.js';

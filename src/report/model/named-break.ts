@@ -2,8 +2,8 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Advice } from '../../data/advice/truth-discovery.js';
 import type { Break, BreakSide } from '../../data/outcome/breaks.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
-import { formatKey } from '../../data/records/record.js';
 import type { Field } from '../../data/schema/field.js';
+import { formatKey } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
 

@@ -1,6 +1,6 @@
-import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { guessBound, type OprfTerms, oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
-import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/terms.js';
 
 /**
  * The OPRF evaluations that preceded an epoch under the `private` profile.

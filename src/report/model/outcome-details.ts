@@ -1,3 +1,4 @@
+import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
 import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/advice/similar-keys.js';
@@ -11,11 +12,10 @@ import {
   type UnopenedVersions,
 } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
-import { formatKey } from '../../data/records/record.js';
+import { formatKey } from '../../data/schema/record.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { ProtocolParameters } from '../../protocol/config/parameters.js';
 import { type NamedBreak, nameBreak } from './named-break.js';
 import { Redactor } from './redaction.js';
 import type { Timeline } from './report.js';

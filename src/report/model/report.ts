@@ -1,8 +1,8 @@
 // The types of the JSON report that `reconcile` and `simulate` print. The other files of this folder compute it, and turn an
 // outcome's digests and values into names and texts. The renderers in the sibling folders read only these models.
 
+import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { Totals } from '../../data/outcome/outcome.js';
-import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 

@@ -1,11 +1,11 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { statisticsOutliers } from '../../data/records/outliers.js';
 import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/records/statistics.js';
 import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import { minSummedDealers } from '../../protocol/proposal/draft.js';
+import { minSummedDealers } from '../../protocol/draft/draft.js';
 import type { StatisticsReport } from './report.js';
 
 /**

@@ -1,5 +1,5 @@
 // The result of a sweep, and the search for its break-even points.
-import type { Profile } from '../../protocol/config/parameters.js';
+import type { Profile } from '../../consortium/manifest/parameters.js';
 
 /**
  * The settings of one run of a sweep. They mean the same as the options of `simulate`.

@@ -1,8 +1,8 @@
 import { type SweepAxis, type SweepResult, type SweepRow, totalBytes } from '../model/sweep.js';
-import { PAGE_WIDTH, wrapped } from '../terminal/layout.js';
-import type { Paint } from '../terminal/paint.js';
 import { isSound } from '../text/findings.js';
+import { PAGE_WIDTH, wrapped } from '../text/layout.js';
 import { byteSize } from '../text/numbers.js';
+import type { Paint } from '../text/paint.js';
 import {
   baselineFindings,
   failureInWords,

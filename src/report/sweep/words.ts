@@ -1,5 +1,5 @@
 // The names and sentences that the terminal summary and the page of a sweep have in common, and its CSV file.
-import { csvLine } from '../files/formats.js';
+
 import {
   BASELINES,
   type Baseline,
@@ -12,6 +12,7 @@ import {
   type SweepResult,
   type SweepRow,
 } from '../model/sweep.js';
+import { csvLine } from '../text/formats.js';
 import { counted, grouped } from '../text/numbers.js';
 
 /** The name of each baseline within a sentence. */

@@ -1,9 +1,10 @@
-import { URGENCY } from '../files/breaks-csv.js';
+import { ADVICE_ONLY } from '../model/break-analysis.js';
+import { URGENCY } from '../model/break-order.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
-import { ADVICE_ONLY, patternInWords } from '../text/advice.js';
+import { patternInWords } from '../text/bank-words.js';
+import { label } from '../text/layout.js';
 import { counted, grouped } from '../text/numbers.js';
-import { label } from './layout.js';
-import type { Paint } from './paint.js';
+import type { Paint } from '../text/paint.js';
 
 /**
  * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are

@@ -1,5 +1,5 @@
 import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { printable } from './printable.js';
+import { printable } from '../text/printable.js';
 
 /** Matches the error codes that blame the caller's input rather than the run. */
 const BAD_INPUT = [

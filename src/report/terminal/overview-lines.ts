@@ -1,8 +1,8 @@
+import { LABEL_WIDTH, label, PAGE_WIDTH, wrapped } from '../text/layout.js';
 import { byteSize } from '../text/numbers.js';
 import type { Answer } from '../text/overview.js';
-import { LABEL_WIDTH, label, PAGE_WIDTH, wrapped } from './layout.js';
-import type { Paint } from './paint.js';
-import { printable } from './printable.js';
+import type { Paint } from '../text/paint.js';
+import { printable } from '../text/printable.js';
 
 /** Returns the terminal lines of the answers with which a summary opens, with an empty line between answers. */
 export function overviewLines(answers: readonly Answer[], paint: Paint): string[] {

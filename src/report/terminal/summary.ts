@@ -30,6 +30,18 @@ import {
   toleratedInWords,
   verdictOf,
 } from '../text/findings.js';
+import {
+  type Cell,
+  type Column,
+  drawTable,
+  LABEL_WIDTH,
+  label,
+  PAGE_WIDTH,
+  stackedBar,
+  truncated,
+  widthOf,
+  wrapped,
+} from '../text/layout.js';
 import { nextSteps } from '../text/next-steps.js';
 import {
   byteSize,
@@ -43,22 +55,10 @@ import {
 } from '../text/numbers.js';
 import { comparedWithOprf, oprfFacts } from '../text/oprf-words.js';
 import { overviewOfRun } from '../text/overview.js';
+import type { Paint } from '../text/paint.js';
+import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
-import {
-  type Cell,
-  type Column,
-  drawTable,
-  LABEL_WIDTH,
-  label,
-  PAGE_WIDTH,
-  stackedBar,
-  truncated,
-  widthOf,
-  wrapped,
-} from './layout.js';
 import { overviewLines } from './overview-lines.js';
-import type { Paint } from './paint.js';
-import { printable } from './printable.js';
 
 /**
  * The most banks that the table of banks lists, unless more attacked. In a larger consortium, honest banks that agreed

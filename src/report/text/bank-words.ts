@@ -1,7 +1,9 @@
 // The wording of banks' states, evidence and suspicions, shared by the terminal, the report page and the
 // operator page.
+
+import type { StatisticsMode } from '../../consortium/manifest/parameters.js';
+import type { BreakPattern } from '../../data/advice/patterns.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type {
   BankReport,
   BankState,
@@ -165,3 +167,9 @@ export function evidenceOf(bank: BankReport): string {
     .map(({ kind, verified }) => `${evidenceInWords(kind)}${verified ? '' : ' (not verified)'}`)
     .join('; ');
 }
+
+/**
+ * Describes a pattern, such as `bank-c: amount 100 times too large in 2,994 rows (of 3,000 known to differ)`.
+ */
+export const patternInWords = ({ bank, field, words, rows, of }: BreakPattern): string =>
+  `${bank}: ${field} ${words} in ${counted(rows, 'row')}${of > rows ? ` (of ${grouped(of)} known to differ)` : ''}`;

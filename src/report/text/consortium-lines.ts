@@ -1,15 +1,15 @@
+import { newKeyReason, type Shareholders } from '../../consortium/dkg/resharing-rules.js';
+import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
+import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
+import { type PrivacyTerms, privacyNotice, profileOf } from '../../consortium/manifest/profile.js';
+import type { ManifestProposal } from '../../consortium/setup/manifest-proposal.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { isTable } from '../../data/schema/schema.js';
-import type { ManifestProposal } from '../../protocol/config/manifest-proposal.js';
-import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
-import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
-import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
-import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
-import { label } from '../terminal/layout.js';
-import type { Paint } from '../terminal/paint.js';
 import { toleranceInWords } from './bank-words.js';
+import { label } from './layout.js';
 import { grouped } from './numbers.js';
+import type { Paint } from './paint.js';
 import { proofKeyFacts } from './proof-words.js';
 
 /** Returns the terminal lines that describe a consortium to a person whose bank is about to join it. */

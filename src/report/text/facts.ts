@@ -1,7 +1,7 @@
 // Terminal pages that consist of labelled facts, such as those of `concordat verify`.
 
-import { label } from '../terminal/layout.js';
-import type { Paint } from '../terminal/paint.js';
+import { label } from './layout.js';
+import type { Paint } from './paint.js';
 
 /** A label and its text. A fact without a text is left out of the page. */
 export type Fact = readonly [label: string, text: string | null | undefined];

@@ -1,5 +1,5 @@
+import { type ProofTerms, proofTermsSummary } from '../../consortium/manifest/proof-terms.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import { type ProofTerms, proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import type { ProofReport } from '../model/proofs-report.js';
 import type { Report } from '../model/report.js';
 import { byteSize, counted, duration, groupedText } from './numbers.js';

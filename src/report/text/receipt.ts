@@ -1,11 +1,11 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { REDACTED } from '../../data/schema/redaction.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import { readReceipt } from '../../protocol/seal/receipts/receipt.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { neutralise } from '../files/formats.js';
 import { DRY_RUN_FACT } from './facts.js';
+import { neutralise } from './formats.js';
 
 /**
  * Verifies a receipt, and describes it as JSON and as facts for the terminal. Sensitive values are redacted

@@ -1,16 +1,16 @@
 // Describes a verified seal as JSON and for the terminal: an ordinary seal, or one that combines the seals of
 // all partitions.
 
+import { type Manifest, manifestDigest } from '../../consortium/manifest/manifest.js';
+import { proofTermsSummary } from '../../consortium/manifest/proof-terms.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
-import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
-import type { Paint } from '../terminal/paint.js';
 import { evidenceInWords, toleranceInWords } from './bank-words.js';
 import { type Fact, labelledLines } from './facts.js';
 import { counted, grouped } from './numbers.js';
+import type { Paint } from './paint.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 
 const DRY_RUN_WARNING =

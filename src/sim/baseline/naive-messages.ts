@@ -9,7 +9,7 @@ import {
   union,
 } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { MAX_RECORD_BYTES } from '../../data/records/record.js';
+import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 
 /**
  * The size limit of the records in one message, including their length prefixes. A longer record is sent

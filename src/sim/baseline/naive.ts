@@ -3,9 +3,9 @@
  * simulated network as the protocol.
  */
 
+import { expectTolerance, quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
 import type { Random } from '../../protocol/local/random.js';
 import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../network/network.js';

@@ -1,9 +1,9 @@
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { type Claims, claimsOf } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
-import type { ChainState } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';

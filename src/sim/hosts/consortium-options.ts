@@ -1,12 +1,12 @@
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
+import type { ProtocolParameters, VoteRoute } from '../../consortium/manifest/parameters.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { ChainState } from '../../protocol/config/chain.js';
-import type { ProtocolParameters, VoteRoute } from '../../protocol/config/parameters.js';
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
-import type { OprfLimits } from '../../protocol/oprf/terms.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { NetworkModel } from '../network/network.js';

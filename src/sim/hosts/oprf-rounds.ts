@@ -1,3 +1,4 @@
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
@@ -10,7 +11,6 @@ import type { Random } from '../../protocol/local/random.js';
 import type { OprfFault } from '../../protocol/oprf/evidence.js';
 import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
 import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/oprf.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
 import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';

@@ -1,10 +1,15 @@
+import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
+import { countingSuite, type SignatureCounts } from '../../consortium/signing/counting-suite.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { memoryBases, siblingBases } from '../../data/base/base-store.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
-import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import { differenceLimit } from '../../protocol/draft/draft.js';
+import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
 import {
   beginRecord,
@@ -19,11 +24,6 @@ import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
 import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
-import { differenceLimit } from '../../protocol/proposal/draft.js';
-import { sketchKeyOf } from '../../protocol/proposal/new-view.js';
-import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
-import { countingSuite, type SignatureCounts } from '../../protocol/signing/counting-suite.js';
-import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';

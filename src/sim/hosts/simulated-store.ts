@@ -1,9 +1,9 @@
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { ChainState } from '../../protocol/config/chain.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';

@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { commitmentStatement, type SignedCommitment } from '../../protocol/proposal/commitment.js';
+import { commitmentStatement, type SignedCommitment } from '../../protocol/commitment/commitment.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 

@@ -1,8 +1,8 @@
+import { slotKey } from '../../consortium/signing/slot.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/format.js';
-import { slotKey } from '../../protocol/signing/slot.js';
 import {
   epochOf,
   type InclusionRequest,

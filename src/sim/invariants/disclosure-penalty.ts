@@ -1,5 +1,5 @@
+import { type ChainState, parentOf } from '../../consortium/manifest/chain.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type ChainState, parentOf } from '../../protocol/config/chain.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { decodeRecord, keyDigest } from '../../data/records/record.js';
+import { decodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { classifyColumn, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';

@@ -1,5 +1,5 @@
+import type { Slot } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Slot } from '../../protocol/signing/slot.js';
 import { epochOf, type Message, type MessageOf } from '../../protocol/wire/messages.js';
 import { type CheckerFacts, GuaranteeChecker } from './facts.js';
 

@@ -1,6 +1,6 @@
+import type { Profile } from '../../consortium/manifest/parameters.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Profile } from '../../protocol/config/parameters.js';
 
 /** The extra facts needed to check the promises of the `private` profile. */
 export interface PrivacyFacts {

@@ -1,3 +1,5 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -6,11 +8,9 @@ import { lagrange } from '../../crypto/oprf/interpolation.js';
 import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { keyDigest, recordDigest } from '../../data/records/record.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import { keyDigest, recordDigest } from '../../data/schema/record.js';
 import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
 import { type OprfRequest, oprfMessageCodec } from '../../protocol/oprf/messages.js';
-import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import type { Alarm } from './facts.js';
 
 /** The facts about the OPRF key that the checker takes as given. */

@@ -6,8 +6,8 @@
  * and `trace.ts` describes the events of a run.
  */
 
+import { EventQueue } from '../../consortium/machine/event-queue.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { EventQueue } from '../../protocol/local/event-queue.js';
 import type { Random } from '../../protocol/local/random.js';
 import { type Traffic, TrafficMeter } from '../../protocol/local/traffic.js';
 import { Network, type NetworkModel } from './network.js';

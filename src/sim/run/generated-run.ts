@@ -1,7 +1,8 @@
 // Turns the options of a simulation on generated data into a run.
+
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
 import type { SimulationReport } from '../../report/model/report.js';

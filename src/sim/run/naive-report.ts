@@ -1,6 +1,6 @@
+import { quorum } from '../../consortium/manifest/quorum.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { optionError } from '../../data/option-error.js';
-import { quorum } from '../../protocol/config/quorum.js';
 import { freshBytes } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';

@@ -1,9 +1,9 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
+import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { expectTolerance } from '../../protocol/config/quorum.js';
 import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { PROGRESS_EVERY } from '../../protocol/local/local-run.js';

@@ -1,3 +1,4 @@
+import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
 import { optionError } from '../../data/option-error.js';
 import type { CustomRules } from '../../data/outcome/host-rules.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
@@ -5,12 +6,7 @@ import { resultRows } from '../../data/outcome/result.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { DatasetsByBank } from '../../protocol/local/options.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
-import {
-  type ManifestDocument,
-  manifestDocument,
-  type SealDocument,
-  sealDocument,
-} from '../../protocol/seal/documents.js';
+import { type SealDocument, sealDocument } from '../../protocol/seal/documents.js';
 import type { SimulationReport, Timeline } from '../../report/model/report.js';
 import { shownResult } from '../../report/model/revealed.js';
 import type { AdversaryName } from '../adversaries/adversaries.js';

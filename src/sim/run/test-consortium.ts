@@ -1,13 +1,13 @@
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
+import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
+import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
-import type { ProtocolParameters } from '../../protocol/config/parameters.js';
-import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
-import { defaultSuite } from '../../protocol/signing/suite.js';
 
 /**
  * The options of {@link createTestConsortium}.

@@ -1,9 +1,10 @@
 // Turns the options of a sweep into its points, and refuses a grid that would take too long.
+
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import { PROFILES } from '../../consortium/manifest/parameters.js';
+import { profileFault } from '../../consortium/manifest/profile.js';
+import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { MAX_BANKS } from '../../protocol/config/manifest.js';
-import { PROFILES } from '../../protocol/config/parameters.js';
-import { profileFault } from '../../protocol/config/profile.js';
-import { maxFaults } from '../../protocol/config/quorum.js';
 import type { SweepPoint } from '../../report/model/sweep.js';
 import { counted } from '../../report/text/numbers.js';
 import { type AdversaryName, resolveAdversary } from '../adversaries/adversaries.js';

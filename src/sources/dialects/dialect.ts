@@ -18,8 +18,8 @@ import { normaliseText } from '../../data/schema/normalise.js';
 import { defineSteps, isPlainObject } from '../../data/schema/normalise-json.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { ENCODINGS, type Encoding, encodingNamed } from '../encodings/encodings.js';
-import { MAX_CELLS } from '../readers/csv/parser.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
+import { MAX_CELLS } from './csv-parser.js';
 import { zoneProblem } from './time-zone.js';
 
 /** The reason why a dialect is invalid. */

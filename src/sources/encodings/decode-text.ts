@@ -3,7 +3,7 @@
  * invalid byte (`error-position.ts`). Files in other formats are recognised and refused with advice.
  */
 
-import { tableError } from '../table/table-error.js';
+import { tableError } from '../table-error.js';
 import { decodeStrictly, decodeWindows1252, type Encoding } from './encodings.js';
 import { hasUtf8Bom, hasUtf16Bom, isUtf8, legacyFault, utf8Fault, utf16Fault } from './error-position.js';
 

@@ -4,8 +4,8 @@ import { DEFAULT_PIVOT, MAX_SCALE } from '../../data/schema/field.js';
 import { NULL_WORD } from '../../data/schema/plain-forms.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
+import type { SourceRow } from '../source-row.js';
 import { USUAL_FORMATS } from '../table/cell-hint.js';
-import type { SourceRow } from '../table/source-row.js';
 
 /** Some rows of a table. */
 export interface SampledRows {

@@ -1,8 +1,8 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { type CsvRow, parseCsv } from '../dialects/csv-parser.js';
 import { DELIMITERS, type Dialect, defineDialect } from '../dialects/dialect.js';
 import { decodeTable } from '../encodings/decode-text.js';
-import { type CsvRow, parseCsv } from '../readers/csv/parser.js';
-import { tableError } from '../table/table-error.js';
+import { tableError } from '../table-error.js';
 import type { SampledRows } from './column.js';
 import { Sampler } from './sampler.js';
 

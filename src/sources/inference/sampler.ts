@@ -1,5 +1,5 @@
 import { defineDialect } from '../dialects/dialect.js';
-import type { SourceRow } from '../table/source-row.js';
+import type { SourceRow } from '../source-row.js';
 import { type CellTest, guessColumns, outlierTests, type SampledRows } from './column.js';
 
 /**

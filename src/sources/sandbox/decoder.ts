@@ -1,4 +1,4 @@
-import type { FloatKind, SourceRow } from '../table/source-row.js';
+import type { FloatKind, SourceRow } from '../source-row.js';
 import type { ColumnBatch, DecodedCell } from './open.js';
 
 /**

@@ -5,7 +5,7 @@ import { PLAIN_DIALECT } from '../dialects/dialect.js';
 import { limitsOf, queryOf } from '../options.js';
 import type { Source, SourceOptions } from '../source.js';
 import type { SourceError } from '../source-error.js';
-import type { FloatKind, SourceRow } from '../table/source-row.js';
+import type { FloatKind, SourceRow } from '../source-row.js';
 
 /** The file that a decoder process is to open, with its options. */
 export interface DecoderTask {
@@ -62,7 +62,7 @@ export async function openSandboxed(
   const { skipLines, footerRows, columns } = dialect;
   const query = queryOf(path, options);
   const decoder = new Subprocess<DecoderTask | ReadonlySet<number>, DecoderReply>(
-    builtProgram('sources/sandbox/main.js'),
+    builtProgram('sources/readers/sandbox-process.js'),
     { SystemRoot: process.env.SystemRoot, LD_LIBRARY_PATH: process.env.LD_LIBRARY_PATH, TZ: 'UTC' },
   );
   const request = (message: DecoderTask | ReadonlySet<number>) => decoder.request(message, timeoutMs);

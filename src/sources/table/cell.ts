@@ -22,8 +22,8 @@ import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { serialDay } from '../dialects/serial-day.js';
 import { timeZone } from '../dialects/time-zone.js';
+import type { SourceRow } from '../source-row.js';
 import { cellHint } from './cell-hint.js';
-import type { SourceRow } from './source-row.js';
 import { exactFloat, roundFloat, withoutScale } from './stored-number.js';
 
 /**

@@ -1,9 +1,9 @@
 import { columnKey } from '../../data/schema/normalise.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
+import type { CsvRow } from '../dialects/csv-parser.js';
 import { constantsOf, type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
-import type { CsvRow } from '../readers/csv/parser.js';
-import { tableError } from './table-error.js';
+import { tableError } from '../table-error.js';
 
 /** The mapping from a schema's fields to the columns of a table. */
 export interface ColumnMapping {

@@ -1,10 +1,10 @@
-import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { dayNumber } from '../../data/schema/date.js';
 import type { Field } from '../../data/schema/field.js';
 import { scaleOf } from '../../data/schema/field.js';
 import { writeSafeInteger } from '../../data/schema/integer.js';
 import { composed, normaliseText } from '../../data/schema/normalise.js';
 import { isNullWord, plainDay, plainTime, plainUnits } from '../../data/schema/plain-forms.js';
+import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 

@@ -6,10 +6,10 @@ import { nearestName } from '../../data/schema/spelling.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { CONDITION_FORM, type Condition, parseCondition } from '../dialects/condition.js';
 import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import type { SourceRow } from '../source-row.js';
+import { tableError } from '../table-error.js';
 import { type ColumnMapping, fieldsByColumn } from './header.js';
-import type { SourceRow } from './source-row.js';
 import { withoutScale } from './stored-number.js';
-import { tableError } from './table-error.js';
 
 /**
  * Returns the dialect with which to parse cells. For a dialect that only filters rows, it returns the

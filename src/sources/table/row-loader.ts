@@ -2,12 +2,14 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { KeyedRow, UnreadableRow } from '../../data/paged/record-sorter.js';
 import type { Dataset, DatasetError } from '../../data/records/dataset.js';
-import { decodeRecord, formatKey, keyDigest } from '../../data/records/record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
+import { decodeRecord, formatKey, keyDigest } from '../../data/schema/record.js';
 import { hasSensitive, REDACTED, redactedReason, redactKey } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value, type ValueError } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
+import type { SourceRow } from '../source-row.js';
+import { type BadCell, type BadRow, tableError } from '../table-error.js';
 import { BookBuilder } from './book-builder.js';
 import { readCellAt } from './cell.js';
 import { CellCache } from './cell-cache.js';
@@ -17,8 +19,6 @@ import { type PlainCellReader, plainCellReader } from './plain-cell.js';
 import { MAX_NUMBERED_ROWS, RowNumberer } from './row-numberer.js';
 import { SignedAmount } from './signed-amount.js';
 import { SorterInput } from './sorter-input.js';
-import type { SourceRow } from './source-row.js';
-import { type BadCell, type BadRow, tableError } from './table-error.js';
 
 /** The functions that build a dataset in memory; see {@link Dataset.build}. */
 type DatasetBuilder = ReturnType<typeof Dataset.builder>;

@@ -1,4 +1,4 @@
-import { formatKey } from '../../data/records/record.js';
+import { formatKey } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 

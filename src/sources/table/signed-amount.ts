@@ -4,9 +4,9 @@ import { abs } from '../../data/schema/integer.js';
 import { checkValue, quoteText, type Value, valueError } from '../../data/schema/value.js';
 import type { Debits, Dialect } from '../dialects/dialect.js';
 import { directionSuffix } from '../dialects/plain-number.js';
+import type { SourceRow } from '../source-row.js';
+import { tableError } from '../table-error.js';
 import { readCellAt } from './cell.js';
-import type { SourceRow } from './source-row.js';
-import { tableError } from './table-error.js';
 
 type Side = 'debit' | 'credit';
 

@@ -1,11 +1,11 @@
 import type { RecordSorter } from '../../data/paged/record-sorter.js';
-import { writeKey, writeRecord } from '../../data/records/record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
+import { writeKey, writeRecord } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { readValue, type Value } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
+import type { SourceRow } from '../source-row.js';
 import { PlainRowEncoder } from './plain-row-encoder.js';
-import type { SourceRow } from './source-row.js';
 
 /** Feeds rows to a `RecordSorter` by the cheaper of two paths: encoding plain cells directly, or parsed values. */
 export class SorterInput {

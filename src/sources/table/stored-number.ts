@@ -2,7 +2,7 @@
 
 import type { Field } from '../../data/schema/field.js';
 import { quoteText, valueError } from '../../data/schema/value.js';
-import type { FloatKind } from './source-row.js';
+import type { FloatKind } from '../source-row.js';
 
 /** Strips trailing fractional zeros, so that a sheet's 21 equals a database's 21.00. Other texts are kept. */
 export const withoutScale = (text: string): string => text.replace(/^(-?\d+)(?:(\.\d*[1-9])|\.)0*$/, '$1$2');

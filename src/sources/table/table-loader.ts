@@ -11,14 +11,14 @@ import type { Schema } from '../../data/schema/schema.js';
 import { nearestName } from '../../data/schema/spelling.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
+import type { SourceRow, TableInfo } from '../source-row.js';
+import { type BadRow, tableError } from '../table-error.js';
 import { BookBuilder } from './book-builder.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
 import { cellDialect, RowFilter } from './row-filter.js';
 import { isFillerRow, RowLoader } from './row-loader.js';
 import { SorterInput } from './sorter-input.js';
-import type { SourceRow, TableInfo } from './source-row.js';
-import { type BadRow, tableError } from './table-error.js';
 
 /**
  * The result of reading a table: the dataset, and everything about the table that a person should check.

@@ -3,9 +3,9 @@
  * honest banks say and do to this checker, which shares no logic with the state machines.
  */
 
+import type { ReconfigurationSignature } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
-import type { ReconfigurationSignature } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 
 /** Returns the id of a successor manifest. */
 export const successorId = (successor: number): Uint8Array => new Uint8Array(32).fill(successor);

@@ -4,10 +4,10 @@
  * quorum while the faults last, and refuse afterwards.
  */
 
+import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
 import { MAX_BACKOFF, preparationTimeout, runTimeout } from '../../../src/protocol/barrier/epoch-gate.js';
 import { REPEAT_MS } from '../../../src/protocol/barrier/start-barrier.js';
 import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
-import { maxFaults, quorum } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { World } from '../../../src/sim/network/world.js';

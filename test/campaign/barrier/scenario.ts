@@ -1,6 +1,6 @@
 /** The scenarios of the campaign for the start barrier and the reconfiguration handshake. Times are milliseconds. */
 
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Instability, Partition } from '../../../src/sim/network/network.js';
 import { drawInstability } from '../instability.js';

@@ -1,7 +1,3 @@
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   type Ballot,
   ballotStatement,
@@ -9,15 +5,19 @@ import {
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
-} from '../../../src/protocol/consensus/certificate.js';
-import { VoteCollector } from '../../../src/protocol/consensus/voting.js';
+} from '../../../src/consortium/consensus/certificate.js';
+import { VoteCollector } from '../../../src/consortium/consensus/voting.js';
+import type { OutgoingMessage } from '../../../src/consortium/machine/effects.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
+import { type Statement, statementDigest } from '../../../src/consortium/signing/statement.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import type { Random } from '../../../src/protocol/local/random.js';
-import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import type { Slot } from '../../../src/protocol/signing/slot.js';
-import { type Statement, statementDigest } from '../../../src/protocol/signing/statement.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
-import type { OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { ConsensusMessage } from './honest-node.js';

@@ -1,14 +1,14 @@
-import { uint64 } from '../../../src/crypto/encoding/bytes.js';
-import { hash } from '../../../src/crypto/hashes/hash.js';
-import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
-import type { Schema } from '../../../src/data/schema/schema.js';
 import {
   genesisCommitment,
   Manifest,
   type ManifestBody,
   manifestDigest,
-} from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/protocol/config/parameters.js';
+} from '../../../src/consortium/manifest/manifest.js';
+import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import { uint64 } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { withVoteRoute } from '../../../src/sim/hosts/vote-route.js';

@@ -1,29 +1,29 @@
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import { type ChainState, genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   ballotStatement,
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
-} from '../../../src/protocol/consensus/certificate.js';
-import { Consensus } from '../../../src/protocol/consensus/consensus.js';
-import type { ConsensusApplication } from '../../../src/protocol/consensus/host.js';
-import { attestationTimeout } from '../../../src/protocol/consensus/pacemaker.js';
-import { Safety } from '../../../src/protocol/consensus/safety.js';
+} from '../../../src/consortium/consensus/certificate.js';
+import { Consensus } from '../../../src/consortium/consensus/consensus.js';
+import type { ConsensusApplication } from '../../../src/consortium/consensus/host.js';
+import { attestationTimeout } from '../../../src/consortium/consensus/pacemaker.js';
+import { Safety } from '../../../src/consortium/consensus/safety.js';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
+import { type ChainState, genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { lastSlotIndex } from '../../../src/consortium/signing/slot.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import type { EpochConsensus } from '../../../src/protocol/draft/attestations.js';
+import { proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { type StatementDetector, statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import type { EpochConsensus } from '../../../src/protocol/proposal/attestations.js';
-import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { ProposalTracker } from '../../../src/protocol/proposal/proposal-tracker.js';
-import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
-import type { Effects } from '../../../src/protocol/wire/effects.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+import type { Effects, Output } from '../../../src/protocol/wire/effects.js';
 import { consensusSender, MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { addressOf, type EpochPosition, routeOf } from '../../../src/protocol/wire/routing.js';
@@ -58,7 +58,7 @@ export type ConsensusMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote'
  * another value in the next slot of its view, as a real leader does whose draft is not attested.
  */
 export class ConsensusCore implements ConsensusApplication {
-  readonly #outbox = new Outbox();
+  readonly #outbox = new Outbox<Output>();
   readonly #courier: MessageSender;
   readonly #wal: WriteAheadLog;
   readonly #detector: StatementDetector;

@@ -1,5 +1,5 @@
-import type { VoteRoute } from '../../../src/protocol/config/parameters.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import type { VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import type { Instability, Partition } from '../../../src/sim/network/network.js';

@@ -1,9 +1,9 @@
 import { sha256 } from '@noble/hashes/sha2.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity as ed25519 } from '../../../src/crypto/keys/identity.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 
 /**
  * Simulated signatures for the consensus campaign, thousands of times faster than real ones. A signature is a

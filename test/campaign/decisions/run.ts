@@ -1,9 +1,12 @@
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { DecisionVoter } from '../../../src/replication/decisions/terms.js';
-import { DECISION_CHOICES } from '../../../src/replication/decisions/votes.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../../src/sim/decisions/adversaries.js';
-import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
+import type { DecisionVoter } from '../../../src/replication/core/decisions/terms.js';
+import { DECISION_CHOICES } from '../../../src/replication/core/decisions/votes.js';
+import {
+  DECISION_ADVERSARIES,
+  type DecisionAdversary,
+} from '../../../src/replication/sim/decisions/adversaries.js';
+import { DecisionSimulation } from '../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from '../replication/authenticators.js';

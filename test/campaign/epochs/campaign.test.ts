@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { sweep } from '../../sweep.js';

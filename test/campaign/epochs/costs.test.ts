@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { calm as quiet } from './calm-scenario.js';

@@ -1,5 +1,5 @@
-import { PROFILES, STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { PROFILES, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import type { Trigger } from '../../../src/sim/adversaries/combine.js';

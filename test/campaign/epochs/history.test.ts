@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { calm } from './calm-scenario.js';
 import { BASE_STRATEGIES } from './history.js';
 import { EpochCampaign } from './run.js';

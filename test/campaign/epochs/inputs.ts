@@ -1,8 +1,8 @@
 /** Derives the bank names, manifest parameters and datasets of a scenario. */
 
+import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
 import { applyHistory } from './history.js';

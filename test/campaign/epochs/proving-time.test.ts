@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { calm } from './calm-scenario.js';
 import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';

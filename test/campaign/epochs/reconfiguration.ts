@@ -1,22 +1,22 @@
+import { type ChainState, chainCodec } from '../../../src/consortium/manifest/chain.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import {
+  assembleReconfiguration,
+  type Reconfiguration,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
+} from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import { statementDigest } from '../../../src/consortium/signing/statement.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { type ChainState, chainCodec } from '../../../src/protocol/config/chain.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { type BankKeys, type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import {
-  assembleReconfiguration,
-  ConfigurationHistory,
-  type Reconfiguration,
-  type ReconfigurationSignature,
-  reconfigurationStatement,
-} from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { ConfigurationHistory } from '../../../src/protocol/seal/configuration-history.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import { statementDigest } from '../../../src/protocol/signing/statement.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkOf } from './draw-scenario.js';
 import { parametersOf } from './inputs.js';

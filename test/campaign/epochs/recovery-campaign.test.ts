@@ -1,8 +1,8 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { guaranteeOf } from '../shrink.js';
 import { calm } from './calm-scenario.js';

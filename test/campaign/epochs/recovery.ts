@@ -1,4 +1,4 @@
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';
 import { type ByzantineBank, honestOf, type ReconfigurationPlan, type Scenario } from './scenario.js';

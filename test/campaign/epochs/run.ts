@@ -1,13 +1,13 @@
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { methodsOf } from '../../../src/consortium/signing/counting-suite.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord, OprfRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { methodsOf } from '../../../src/protocol/signing/counting-suite.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';

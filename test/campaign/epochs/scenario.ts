@@ -1,5 +1,5 @@
+import type { StatisticsMode, VoteRoute } from '../../../src/consortium/manifest/parameters.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import type { StatisticsMode, VoteRoute } from '../../../src/protocol/config/parameters.js';
 import type { Trigger } from '../../../src/sim/adversaries/combine.js';
 import type { Outage, SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';

@@ -3,12 +3,12 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { type ApprovedAction, actionRows, OpenItems } from '../../../src/matching/open-items.js';
-import type { PeriodEnd } from '../../../src/matching/period/types.js';
-import { sideOf } from '../../../src/matching/rows.js';
-import type { BookRow, PairInput } from '../../../src/matching/types.js';
+import { type ApprovedAction, actionRows, OpenItems } from '../../../src/matching/core/open-items.js';
+import type { PeriodEnd } from '../../../src/matching/core/period/types.js';
+import { sideOf } from '../../../src/matching/core/rows.js';
+import type { BookRow, PairInput } from '../../../src/matching/core/types.js';
+import type { Bookkeeper } from '../../../src/matching/sim/matching-node.js';
 import type { Random } from '../../../src/protocol/local/random.js';
-import type { Bookkeeper } from '../../../src/sim/matching/matching-node.js';
 
 /** The index of each field. */
 export const FIELD = {

@@ -1,15 +1,16 @@
 /** The invariants of matching that need an honest bank's steps, or the messages on its links. */
+
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { pairRecordCodec, revealCodec, signedOfferCodec } from '../../../src/matching/pair/messages.js';
-import { DEFAULT_PAIR_LIMITS } from '../../../src/matching/pair/session.js';
-import { PERIOD_KIND, periodOperationCodec } from '../../../src/matching/period/machine.js';
-import { recordCodec } from '../../../src/matching/period/messages.js';
-import type { MatchingEffects, MatchingInput } from '../../../src/matching/period/types.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import type { StepFilter } from '../../../src/sim/matching/matching-node.js';
-import { CHANNELS, Wire } from '../../../src/sim/matching/wire.js';
+import { pairRecordCodec, revealCodec, signedOfferCodec } from '../../../src/matching/core/pair/messages.js';
+import { DEFAULT_PAIR_LIMITS } from '../../../src/matching/core/pair/session.js';
+import { PERIOD_KIND, periodOperationCodec } from '../../../src/matching/core/period/machine.js';
+import { recordCodec } from '../../../src/matching/core/period/messages.js';
+import type { MatchingEffects, MatchingInput } from '../../../src/matching/core/period/types.js';
+import type { StepFilter } from '../../../src/matching/sim/matching-node.js';
+import { CHANNELS, Wire } from '../../../src/matching/sim/wire.js';
 import type { TraceEvent } from '../../../src/sim/network/trace.js';
 import { PrivacyChecker } from './privacy.js';
 

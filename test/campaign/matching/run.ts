@@ -1,17 +1,17 @@
 /** Runs the scenarios of the matching campaign: several periods with open items. */
+
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import { defaultSuite, type Suite } from '../../../src/consortium/signing/suite.js';
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
-import { cellCodec } from '../../../src/data/records/record.js';
-import { checkPeriodSeal, periodSealDocument } from '../../../src/matching/period/seal.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { cellCodec } from '../../../src/data/schema/record.js';
+import { checkPeriodSeal, periodSealDocument } from '../../../src/matching/core/period/seal.js';
+import { MatchingSimulation } from '../../../src/matching/sim/simulation.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
-
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite, type Suite } from '../../../src/protocol/signing/suite.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';
-import { MatchingSimulation } from '../../../src/sim/matching/simulation.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type Verdict, violationOf } from '../campaign.js';

@@ -1,7 +1,7 @@
 /** The scenarios of the matching campaign. */
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import { MATCHING_ADVERSARIES, type MatchingAdversary } from '../../../src/matching/sim/types.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { MATCHING_ADVERSARIES, type MatchingAdversary } from '../../../src/sim/matching/types.js';
 
 /** The parameters of one run. Everything else follows from the seed. */
 export interface MatchingScenario {

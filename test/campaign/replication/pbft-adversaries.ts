@@ -1,11 +1,11 @@
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { frameEngineMessage } from '../../../src/replication/log/messages.js';
-import { isSignedByQuorum } from '../../../src/replication/pbft/checkpoints.js';
-import { PBFT_DEFAULTS } from '../../../src/replication/pbft/context.js';
+import { frameEngineMessage } from '../../../src/replication/core/log/messages.js';
+import { isSignedByQuorum } from '../../../src/replication/core/pbft/checkpoints.js';
+import { PBFT_DEFAULTS } from '../../../src/replication/core/pbft/context.js';
 import {
   type ClaimProofs,
   messageCodec,
@@ -13,14 +13,14 @@ import {
   type PbftNewView,
   type SignedClaims,
   type ViewChangeClaims,
-} from '../../../src/replication/pbft/messages.js';
+} from '../../../src/replication/core/pbft/messages.js';
 import {
   claimsOf,
   NULL_REQUEST,
   newViewStatement,
   viewChangeStatement,
-} from '../../../src/replication/pbft/new-view.js';
-import { pbft } from '../../../src/replication/pbft/pbft.js';
+} from '../../../src/replication/core/pbft/new-view.js';
+import { pbft } from '../../../src/replication/core/pbft/pbft.js';
 import {
   digestOf,
   type PbftCertificate,
@@ -30,8 +30,8 @@ import {
   proofOf,
   statementBytes,
   verifyPbftProof,
-} from '../../../src/replication/pbft/statements.js';
-import { engineBytes, type ReplicaBehavior } from '../../../src/sim/replication/adversary.js';
+} from '../../../src/replication/core/pbft/statements.js';
+import { engineBytes, type ReplicaBehavior } from '../../../src/replication/sim/log/adversary.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
 import { amplifier } from './service-adversaries.js';
 

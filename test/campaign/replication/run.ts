@@ -1,11 +1,11 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
+import type { EngineError, EngineFactory } from '../../../src/replication/core/engine/engine.js';
+import { type ReplicaBehavior, submittingBanks } from '../../../src/replication/sim/log/adversary.js';
+import { ByzantineReplica } from '../../../src/replication/sim/log/byzantine-replica.js';
+import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
+import { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
 import { World } from '../../../src/sim/network/world.js';
-import { type ReplicaBehavior, submittingBanks } from '../../../src/sim/replication/adversary.js';
-import { ByzantineReplica } from '../../../src/sim/replication/byzantine-replica.js';
-import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
-import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { Caller } from './caller.js';

@@ -1,15 +1,15 @@
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { Checkpoint, EngineFactory } from '../../../src/replication/engine/engine.js';
-import type { CrashPoint } from '../../../src/sim/hosts/process.js';
-import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { Authenticator } from '../../../src/replication/core/engine/authenticator.js';
+import type { Checkpoint, EngineFactory } from '../../../src/replication/core/engine/engine.js';
 import type {
   ReplicaAdversary,
   ReplicaAdversaryContext,
   ReplicaCluster,
-} from '../../../src/sim/replication/adversary.js';
-import type { CheckedEngine } from '../../../src/sim/replication/engine-checker.js';
+} from '../../../src/replication/sim/log/adversary.js';
+import type { CheckedEngine } from '../../../src/replication/sim/log/engine-checker.js';
+import type { CrashPoint } from '../../../src/sim/hosts/process.js';
+import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
 import { drawInstability } from '../instability.js';
 
 /** The loss of an honest replica's store, with its state and its write-ahead log. */

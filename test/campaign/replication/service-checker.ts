@@ -1,14 +1,14 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
-import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { EngineFactory } from '../../../src/replication/engine/engine.js';
-import { decodePeerFrame } from '../../../src/replication/log/messages.js';
-import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
-import { decodeEntry } from '../../../src/replication/operations/entry.js';
-import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/operations/operation.js';
-import { type OutboundMessage, submittingBanks } from '../../../src/sim/replication/adversary.js';
-import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
-import type { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
+import type { Authenticator } from '../../../src/replication/core/engine/authenticator.js';
+import type { EngineFactory } from '../../../src/replication/core/engine/engine.js';
+import { decodePeerFrame } from '../../../src/replication/core/log/messages.js';
+import type { ReplicaOutput } from '../../../src/replication/core/log/replica.js';
+import { decodeEntry } from '../../../src/replication/core/operations/entry.js';
+import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/core/operations/operation.js';
+import { type OutboundMessage, submittingBanks } from '../../../src/replication/sim/log/adversary.js';
+import { EngineChecker } from '../../../src/replication/sim/log/engine-checker.js';
+import type { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
 import type { CampaignEngine, ReplicationScenario } from './scenario.js';
 
 /** Returns the milliseconds after which the engines of a scenario replace a leader. */

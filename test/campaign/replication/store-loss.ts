@@ -1,10 +1,11 @@
 /** The faults "restored backup" and "lost disk" of the replication campaigns, and the operator who handles them. */
+
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { quorum } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { tally } from '../../../src/replication/sim/log/payments.js';
+import type { ReplicaNode, StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
 import type { World } from '../../../src/sim/network/world.js';
-import { tally } from '../../../src/sim/replication/payments.js';
-import type { ReplicaNode, StoreBackup } from '../../../src/sim/replication/replica-node.js';
 import type { ReconfiguringScenario } from './reconfiguration/scenario.js';
 import type { CampaignEngine, ReplicationScenario, StoreLoss } from './scenario.js';
 

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { ledgerOf } from '../../../src/node/reconciliation/result-writer.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { ROOT } from '../built.js';
 import { Folder } from '../folder.js';
 

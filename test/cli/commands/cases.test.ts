@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
+import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { concordat, type Run, refusal } from '../built.js';
 
 /** Small consortia whose files once misled whoever reconciled them; each stands for a kind of fault. */

@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterAll, expect, it } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { BankStore } from '../../../src/node/storage/store.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import { concordat } from '../built.js';
 

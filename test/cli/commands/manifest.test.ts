@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, it } from 'vitest';
+import { readManifest } from '../../../src/consortium/manifest/documents.js';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
-import { readManifest } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type Run, withoutNotice } from '../built.js';
 import {
   all,

@@ -1,14 +1,14 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
+import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import { dkgOf } from '../../../src/consortium/setup/manifest-proposal.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { readSetupFile } from '../../../src/node/setup/bank-files.js';
-import { dkgOf } from '../../../src/protocol/config/manifest-proposal.js';
-import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';

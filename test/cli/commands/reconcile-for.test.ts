@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
+import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { concordat, refusal } from '../built.js';
 import { table, writeConsortium } from '../small-consortium.js';
 

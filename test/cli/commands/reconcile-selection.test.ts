@@ -1,9 +1,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { defineDialect, readCsv, statementSchema } from '../../../src/sources/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';

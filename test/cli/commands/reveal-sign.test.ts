@@ -1,10 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import {
   all,
   at,

@@ -1,12 +1,12 @@
 import { cpSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import {
   KeyRotation,
   type RotationRequest,
   rotationRequest,
-} from '../../../src/protocol/reconfiguration/key-rotation.js';
+} from '../../../src/consortium/reconfiguration/key-rotation.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { codeOf } from '../../code-of.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../../node/service/world.js';
 import { IS_LONG } from '../../sweep.js';

@@ -2,18 +2,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
-import {
-  manifestDocument,
-  readManifest,
-  readSeal,
-  sealDocument,
-} from '../../../src/protocol/seal/documents.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
+import { readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { exitCodeOf } from '../../../src/report/terminal/failure.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import { concordat, refusal } from '../built.js';

@@ -1,14 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { progressOn } from '../../../src/cli/progress.js';
+import { REPEATABLE, STATEMENT_TYPES } from '../../../src/consortium/signing/statement.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { evidenceName } from '../../../src/protocol/evidence/format.js';
-import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/statement.js';
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
-import { drawTable, label, stackedBar, widthOf } from '../../../src/report/terminal/layout.js';
-import { paintFor } from '../../../src/report/terminal/paint.js';
-import { printable } from '../../../src/report/terminal/printable.js';
 import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { evidenceInWords } from '../../../src/report/text/bank-words.js';
+import { drawTable, label, stackedBar, widthOf } from '../../../src/report/text/layout.js';
 import {
   byteSize,
   comparedWith,
@@ -19,6 +17,8 @@ import {
   percent,
   ratio,
 } from '../../../src/report/text/numbers.js';
+import { paintFor } from '../../../src/report/text/paint.js';
+import { printable } from '../../../src/report/text/printable.js';
 import { inputError, usageError } from '../../../src/system/errors.js';
 import { sampleBank, sampleReport } from '../../report/html/sample-report.js';
 

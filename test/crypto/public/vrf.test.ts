@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { nextChain } from '../../../src/consortium/manifest/chain.js';
 import { fromHex, toHex, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import * as vrf from '../../../src/crypto/public/vrf.js';
-import { nextChain } from '../../../src/protocol/config/chain.js';
 import { codeOf } from '../../code-of.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';

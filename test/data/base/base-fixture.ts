@@ -4,8 +4,8 @@ import { sha256 } from '../../../src/crypto/hashes/sha256.js';
 import type { Base, BaseRow, BaseStore, ChangeSet, DecidedRecord } from '../../../src/data/base/base.js';
 import { keyDigestOrOprfOutput, type WireRecordFormat } from '../../../src/data/oprf/wire-record.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { decodeRecord, encodeRecord, keyDigest } from '../../../src/data/records/record.js';
 import { columnStatistics } from '../../../src/data/records/statistics.js';
+import { decodeRecord, encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const schema = defineSchema({

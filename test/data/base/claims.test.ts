@@ -12,7 +12,7 @@ import {
   rebase,
   tableSize,
 } from '../../../src/data/base/claims.js';
-import { encodeRecord, keyDigest } from '../../../src/data/records/record.js';
+import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import { datasetOf, schema, sealed, type Table, tableOf } from '../../node/feeds/tables.js';
 
 const KEYS = [0, 1, 2, 3, 4, 5];

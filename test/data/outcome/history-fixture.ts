@@ -6,7 +6,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
-import { keyDigest } from '../../../src/data/records/record.js';
+import { keyDigest } from '../../../src/data/schema/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
 import { requestOf } from './reconcile-fixture.js';

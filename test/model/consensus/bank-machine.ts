@@ -1,16 +1,16 @@
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { decode, encode, nullable } from '../../../src/crypto/encoding/encoding.js';
-import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import type {
   Ballot,
   QuorumCertificate,
   TimeoutCertificate,
-} from '../../../src/protocol/consensus/certificate.js';
-import { Safety, type VoteRefusal } from '../../../src/protocol/consensus/safety.js';
-import { slotCodec } from '../../../src/protocol/signing/slot.js';
-import type { Statement } from '../../../src/protocol/signing/statement.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+} from '../../../src/consortium/consensus/certificate.js';
+import { Safety, type VoteRefusal } from '../../../src/consortium/consensus/safety.js';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
+import { slotCodec } from '../../../src/consortium/signing/slot.js';
+import type { Statement } from '../../../src/consortium/signing/statement.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode, nullable } from '../../../src/crypto/encoding/encoding.js';
+import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { type Space, VALUES } from './bounds.js';
 import type { Call, Justification } from './call.js';

@@ -1,5 +1,5 @@
-import { quorum } from '../../../src/protocol/config/quorum.js';
-import type { Slot } from '../../../src/protocol/signing/slot.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 
 /** The size of the model that is explored. */
 export interface Bounds {

@@ -1,4 +1,4 @@
-import type { Slot } from '../../../src/protocol/signing/slot.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { nameOfSlot, VALUES } from './bounds.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { VoteRefusal } from '../../../src/protocol/consensus/safety.js';
+import type { VoteRefusal } from '../../../src/consortium/consensus/safety.js';
 import type { BankMachine, BankState } from './bank-machine.js';
 import { nameOfSlot, VALUES } from './bounds.js';
 import type { Call } from './call.js';

@@ -1,4 +1,4 @@
-import type { Slot } from '../../../src/protocol/signing/slot.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { BankState } from './bank-machine.js';
 import type { Call } from './call.js';
 import { EMPTY_PAST, type Past } from './certificates.js';

@@ -4,7 +4,7 @@
  * ranked.ts search them, and docs/explanation/testing.md describes what is checked and what is abstracted.
  */
 
-import type { Slot } from '../../../src/protocol/signing/slot.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { BankMachine, BankState } from './bank-machine.js';
 import type { Space } from './bounds.js';
 import { VALUES } from './bounds.js';

@@ -1,6 +1,6 @@
-import { Safety } from '../../../src/protocol/consensus/safety.js';
-import type { LinearContext } from '../../../src/replication/linear/context.js';
-import { HeightLog } from '../../../src/replication/linear/height-log.js';
+import { Safety } from '../../../src/consortium/consensus/safety.js';
+import type { LinearContext } from '../../../src/replication/core/linear/context.js';
+import { HeightLog } from '../../../src/replication/core/linear/height-log.js';
 
 type Records = HeightLog['records'];
 type Question = (safety: Safety) => unknown;

@@ -2,8 +2,8 @@ import {
   areEnoughDealers,
   newKeyReason,
   type Shareholders,
-} from '../../../src/protocol/oprf/dkg/resharing-rules.js';
-import { oprfThreshold } from '../../../src/protocol/oprf/terms.js';
+} from '../../../src/consortium/dkg/resharing-rules.js';
+import { oprfThreshold } from '../../../src/consortium/manifest/oprf-terms.js';
 
 /**
  * The rules of the OPRF key's life cycle. The first two are the protocol's own functions, and the others

@@ -3,25 +3,25 @@
  * and the log's real state machine. The order in which an honest bank states, relays and closes is restated here.
  */
 
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
+import type { SignatureSuite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import * as clock from '../../../src/matching/period/clock.js';
+import * as clock from '../../../src/matching/core/period/clock.js';
 import {
   type PeriodOperation,
   periodMachine,
   periodOperation,
   type RelayedStatement,
-} from '../../../src/matching/period/machine.js';
-import { isClosed, PeriodState } from '../../../src/matching/period/state.js';
+} from '../../../src/matching/core/period/machine.js';
+import { isClosed, PeriodState } from '../../../src/matching/core/period/state.js';
 import {
   type PeriodStatement,
   type Statements,
   statementToSign,
-} from '../../../src/matching/period/statement.js';
-import { matchingDigest } from '../../../src/matching/signing.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { quorum } from '../../../src/protocol/config/quorum.js';
-import type { SignatureSuite } from '../../../src/protocol/signing/suite.js';
-import { MemoryState } from '../../matching/period/memory-state.js';
+} from '../../../src/matching/core/period/statement.js';
+import { matchingDigest } from '../../../src/matching/core/signing.js';
+import { MemoryState } from '../../matching/core/period/memory-state.js';
 
 /** The number of states visited, and the first violation or null. */
 export interface Search {

@@ -1,10 +1,10 @@
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Profile } from '../../../src/consortium/manifest/parameters.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import type { Profile } from '../../../src/protocol/config/parameters.js';
-import { quorum } from '../../../src/protocol/config/quorum.js';
-import { tableRule } from '../../../src/protocol/proposal/draft.js';
+import { tableRule } from '../../../src/protocol/draft/draft.js';
 import { type CheckResult, choices } from './lists.js';
 
 /** An honest bank lacks the key (0) or holds one of two versions. A Byzantine bank can also claim a third. */

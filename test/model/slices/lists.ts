@@ -1,10 +1,10 @@
-import { quorum } from '../../../src/protocol/config/quorum.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import {
   agreedFrom,
   agreedUnanimously,
   type DispersalTerms,
   type Holding,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
 import { sameHoldings } from '../../protocol/fixtures/holdings.js';
 
 /** One attester's list of slices: for each dealer, the root of the header that it holds, or null. */

@@ -3,6 +3,24 @@
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Dkg } from '../../../src/consortium/dkg/dkg.js';
+import { dkgHash, proveDleq } from '../../../src/consortium/dkg/dleq.js';
+import type { DkgDealing, DkgDealingFault, DkgPlan } from '../../../src/consortium/dkg/messages.js';
+import { dkgDealingCodec, dkgEvidenceCodec, planCodec } from '../../../src/consortium/dkg/messages.js';
+import type { DkgContribution, DkgPredecessor } from '../../../src/consortium/dkg/offer.js';
+import { createDkgOffer, receiverSecret } from '../../../src/consortium/dkg/offer.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { OprfTerms } from '../../../src/consortium/manifest/oprf-terms.js';
+import { oprfTermsFault } from '../../../src/consortium/manifest/oprf-terms.js';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import {
+  proposeManifest,
+  revealShare,
+  setupKeys,
+  signManifest,
+} from '../../../src/consortium/setup/setup.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes, joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
@@ -14,19 +32,6 @@ import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { eraseShare, writeShare } from '../../../src/node/oprf/share-file.js';
 import { ShareFolder } from '../../../src/node/setup/share-folder.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
-import { proposeManifest, revealShare, setupKeys, signManifest } from '../../../src/protocol/config/setup.js';
-import { Dkg } from '../../../src/protocol/oprf/dkg/dkg.js';
-import { dkgHash, proveDleq } from '../../../src/protocol/oprf/dkg/dleq.js';
-import type { DkgDealing, DkgDealingFault, DkgPlan } from '../../../src/protocol/oprf/dkg/messages.js';
-import { dkgDealingCodec, dkgEvidenceCodec, planCodec } from '../../../src/protocol/oprf/dkg/messages.js';
-import type { DkgContribution, DkgPredecessor } from '../../../src/protocol/oprf/dkg/offer.js';
-import { createDkgOffer, receiverSecret } from '../../../src/protocol/oprf/dkg/offer.js';
-import type { OprfTerms } from '../../../src/protocol/oprf/terms.js';
-import { oprfTermsFault } from '../../../src/protocol/oprf/terms.js';
-import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { type Attacks, once } from './attack.js';
 
 const filled = (byte: number) => new Uint8Array(32).fill(byte);

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -15,7 +16,6 @@ import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { Feed } from '../../../src/node/feeds/feed.js';
 import { Receiver } from '../../../src/node/feeds/postgres/postgres-feed.js';
 import { ProgramFeed } from '../../../src/node/feeds/program-feed.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { datasetOf, definition, schema, type Table, tableOf } from '../../node/feeds/tables.js';
 
 const HOUR_MS = 3_600_000;

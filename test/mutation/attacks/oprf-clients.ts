@@ -1,10 +1,10 @@
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
 import { GENERATOR, ORDER } from '../../../src/crypto/oprf/ristretto.js';
 import { blind } from '../../../src/crypto/oprf/threshold.js';
 import { hashToGroup, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';

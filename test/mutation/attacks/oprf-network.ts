@@ -1,5 +1,8 @@
 // OPRF servers and one client on a network that reorders messages. The test knows the whole key, and checks every output against it.
 
+import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
+import type { OprfTerms } from '../../../src/consortium/manifest/oprf-terms.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
@@ -8,7 +11,6 @@ import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/cry
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { oprfElementOf, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
@@ -18,8 +20,6 @@ import type { OprfMessageBody, OprfRequest } from '../../../src/protocol/oprf/me
 import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import type { OprfServerOptions } from '../../../src/protocol/oprf/server.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
-import type { OprfTerms } from '../../../src/protocol/oprf/terms.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 export const group = suite.ristretto!;

@@ -3,8 +3,8 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { pairMessageCodec, pairRecordCodec } from '../../../src/matching/pair/messages.js';
-import { deliver, input, Party, schema } from '../../matching/pair/harness.js';
+import { pairMessageCodec, pairRecordCodec } from '../../../src/matching/core/pair/messages.js';
+import { deliver, input, Party, schema } from '../../matching/core/pair/harness.js';
 import type { Attacks } from './attack.js';
 
 /** Sends the message with index 3 after `delivered` others, and returns whether it is still there when its turn comes. */

@@ -2,11 +2,11 @@
 import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
+import { tally } from '../../../src/replication/sim/log/payments.js';
+import { ReplicaNode, type StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { World } from '../../../src/sim/network/world.js';
-import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
-import { tally } from '../../../src/sim/replication/payments.js';
-import { ReplicaNode, type StoreBackup } from '../../../src/sim/replication/replica-node.js';
 import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';
 import { ENGINES } from '../../campaign/replication/engines.js';
 import { drawReplicationScenario } from '../../campaign/replication/scenario.js';

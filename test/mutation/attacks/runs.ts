@@ -1,17 +1,18 @@
 // Attacks on runs, and on what a leader learns. Four real banks run one epoch, whose hosts move them between runs.
 
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { partition } from '../../../src/index.js';
+import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { commitmentsDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
-import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
-import { commitmentsDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkPartitionSeals } from '../../../src/protocol/seal/partitions.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';

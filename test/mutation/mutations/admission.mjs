@@ -902,16 +902,16 @@ export const admission = [
     guarantee: 'stable leadership: one bank has an honest leader replaced',
     edits: [
       {
-        file: 'replication/operations/bank-records.ts',
+        file: 'replication/core/operations/bank-records.ts',
         find: 'if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;',
         replace: 'if (!slot || slot.number < number) return null;',
       },
       {
-        file: 'replication/log/batch-windows.ts',
+        file: 'replication/core/log/batch-windows.ts',
         find: 'number <= window.last - BATCH_WINDOW ||',
         replace: '',
       },
-      { file: 'replication/log/request-admission.ts', find: 'resendAt <= now &&', replace: 'false &&' },
+      { file: 'replication/core/log/request-admission.ts', find: 'resendAt <= now &&', replace: 'false &&' },
     ],
     campaign: 'replication',
     settings: { engine: 'pbft', ...calmWith(3, 'deposer') },
@@ -921,7 +921,9 @@ export const admission = [
     name: 'leader-blamed-for-queue',
     fault: 'waits for one batch, however many others of its bank are executed',
     guarantee: 'stable leadership: one bank has an honest leader replaced',
-    edits: [{ file: 'replication/log/leader-monitor.ts', find: 'this.#hasProgressed = true;', replace: ';' }],
+    edits: [
+      { file: 'replication/core/log/leader-monitor.ts', find: 'this.#hasProgressed = true;', replace: ';' },
+    ],
     campaign: 'replication',
     settings: { engine: 'linear', ...calmWith(3, 'deposer') },
     alarm: /^deposed:/,
@@ -931,7 +933,11 @@ export const admission = [
     fault: 'never finds a leader slow',
     guarantee: 'progress: a Byzantine leader slows the log for ever',
     edits: [
-      { file: 'replication/log/leader-monitor.ts', find: 'this.#isSlow = this.slowness === 1;', replace: '' },
+      {
+        file: 'replication/core/log/leader-monitor.ts',
+        find: 'this.#isSlow = this.slowness === 1;',
+        replace: '',
+      },
     ],
     campaign: 'replication',
     settings: { engine: 'linear', ...calmWith(0, 'slow-leader'), submissions: 60 },
@@ -942,7 +948,11 @@ export const admission = [
     fault: 'never finds a leader slow',
     guarantee: 'progress: a Byzantine leader slows the log for ever',
     edits: [
-      { file: 'replication/log/leader-monitor.ts', find: 'this.#isSlow = this.slowness === 1;', replace: '' },
+      {
+        file: 'replication/core/log/leader-monitor.ts',
+        find: 'this.#isSlow = this.slowness === 1;',
+        replace: '',
+      },
     ],
     campaign: 'replication',
     settings: { engine: 'pbft', ...calmWith(0, 'slow-leader'), submissions: 60 },
@@ -954,7 +964,7 @@ export const admission = [
     guarantee: 'bounds: small requests draw large answers without limit',
     edits: [
       {
-        file: 'replication/linear/block-sync.ts',
+        file: 'replication/core/linear/block-sync.ts',
         find: "!context.spendAllowance(to, 'repeats')",
         replace: 'false',
       },
@@ -969,7 +979,7 @@ export const admission = [
     guarantee: 'bounds: small requests draw large answers without limit',
     edits: [
       {
-        file: 'replication/pbft/retransmission.ts',
+        file: 'replication/core/pbft/retransmission.ts',
         find: "if (!context.spendAllowance(to, 'answers')) return;",
         replace: '',
       },
@@ -984,7 +994,7 @@ export const admission = [
     guarantee: 'bounds: small requests draw large answers without limit',
     edits: [
       {
-        file: 'replication/log/snapshot-server.ts',
+        file: 'replication/core/log/snapshot-server.ts',
         find: "|| !this.#allowances.spend(peer, 'reads')",
         replace: '',
       },
@@ -999,7 +1009,7 @@ export const admission = [
     guarantee: 'bounds: small requests draw large answers without limit',
     edits: [
       {
-        file: 'replication/log/request-admission.ts',
+        file: 'replication/core/log/request-admission.ts',
         find: 'if (this.#pool.get(batchId(signed.batch))) return;',
         replace:
           'const named = this.#pool.get(batchId(signed.batch)); if (named) return this.#forward([named]);',
@@ -1015,7 +1025,7 @@ export const admission = [
     guarantee: 'bounds: a peer makes a replica keep old states',
     edits: [
       {
-        file: 'replication/log/snapshot-server.ts',
+        file: 'replication/core/log/snapshot-server.ts',
         find: 'reader.served.has(digest) ||',
         replace: '',
       },

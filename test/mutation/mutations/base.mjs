@@ -65,7 +65,7 @@ export const base = [
     guarantee: 'integrity: an input is read against a base that it did not sign',
     edits: [
       {
-        file: 'protocol/proposal/commitment.ts',
+        file: 'protocol/commitment/commitment.ts',
         find: '&& equalBytes(commitment.base, base.summary.root)',
         replace: '',
       },
@@ -292,7 +292,7 @@ export const base = [
     guarantee: 'confidentiality: two commitments reveal the difference of their statistics',
     edits: [
       {
-        file: 'data/base/numbered-claims.ts',
+        file: 'data/sketch/numbered-claims.ts',
         find: "hash('base-claims', base.blinding,",
         replace: "hash('base-claims',",
       },
@@ -306,7 +306,7 @@ export const base = [
     fault: "derives a bank's blinding factors without its removals",
     guarantee: 'confidentiality: two commitments reveal the difference of their statistics',
     edits: [
-      { file: 'data/base/numbered-claims.ts', find: 'records.rows), numbers)', replace: 'records.rows))' },
+      { file: 'data/sketch/numbered-claims.ts', find: 'records.rows), numbers)', replace: 'records.rows))' },
     ],
     campaign: 'base',
     attack: 'a bank commits to two tables',
@@ -364,7 +364,7 @@ export const base = [
     guarantee: 'result: a Byzantine bank puts another key into a decision',
     edits: [
       {
-        file: 'data/base/numbered-claims.ts',
+        file: 'data/sketch/numbered-claims.ts',
         find: 'equalBytes(row.keyDigest, entry.keyDigest) &&',
         replace: '',
       },
@@ -378,7 +378,7 @@ export const base = [
     fault: "opens the base's own record as another version",
     guarantee: 'result: one record counts as two versions',
     edits: [
-      { file: 'data/base/numbered-claims.ts', find: '&& !equalBytes(row.bytes, entry.bytes)', replace: '' },
+      { file: 'data/sketch/numbered-claims.ts', find: '&& !equalBytes(row.bytes, entry.bytes)', replace: '' },
     ],
     campaign: 'epochs',
     settings: { ...HISTORY, strategies: ['restated-base'] },
@@ -390,7 +390,7 @@ export const base = [
     guarantee: 'result: a key has two rows in the conflict table',
     edits: [
       {
-        file: 'data/base/numbered-claims.ts',
+        file: 'data/sketch/numbered-claims.ts',
         find: 'return base.find(keyDigest(base.format.schema, entry.values)) === null;',
         replace: 'return true;',
       },
@@ -615,7 +615,7 @@ export const base = [
     guarantee: 'result: the statistics are not those of the dataset',
     edits: [
       {
-        file: 'data/base/numbered-claims.ts',
+        file: 'data/sketch/numbered-claims.ts',
         find: 'if (number > 0) subtract(base.row(number)!.bytes);',
         replace: 'void number;',
       },
@@ -630,7 +630,7 @@ export const base = [
     guarantee: 'result: the statistics are not those of the dataset',
     edits: [
       {
-        file: 'data/base/numbered-claims.ts',
+        file: 'data/sketch/numbered-claims.ts',
         find: 'for (const number of removed) subtract(base.row(number)!.bytes);',
         replace: '',
       },

@@ -59,7 +59,7 @@ export const bounds = [
     guarantee: 'bytes: a Byzantine bank makes honest banks send without end',
     edits: [
       {
-        file: 'protocol/sync/draft-fetcher.ts',
+        file: 'protocol/proposal/draft-fetcher.ts',
         find: 'if (!this.context.rateLimiter.take(',
         replace: 'const all = (..._: unknown[]) => true; if (!all(',
       },
@@ -89,7 +89,7 @@ export const bounds = [
     guarantee: 'bytes: a Byzantine bank disperses junk, and the evidence travels from bank to bank',
     edits: [
       {
-        file: 'protocol/evidence/evidence-pool.ts',
+        file: 'protocol/evidence-pool.ts',
         find: 'if (isFoundByAll(evidence)) return;',
         replace: '',
       },
@@ -104,7 +104,7 @@ export const bounds = [
     guarantee: 'bytes: a Byzantine bank chooses the size of the evidence against it',
     edits: [
       {
-        file: 'protocol/dispersal/slice-check.ts',
+        file: 'protocol/slices/slice-check.ts',
         find: 'return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;',
         replace: 'return points + faults + statisticsWidth(schema) + (share?.length ?? 0) < 0;',
       },

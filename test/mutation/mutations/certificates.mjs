@@ -12,7 +12,7 @@ export const certificates = [
     guarantee: 'agreement: one Byzantine bank decides any value',
     edits: [
       {
-        file: 'protocol/consensus/certificate.ts',
+        file: 'consortium/consensus/certificate.ts',
         find: 'return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);',
         replace: 'return verifySigners(suite.bls, manifest.keys, 1, digest, certificate);',
       },
@@ -48,7 +48,7 @@ export const certificates = [
         replace: 'const signing = signers.flatMap((signer) => keys[signer] ?? []);',
       },
       {
-        file: 'protocol/sync/draft-fetcher.ts',
+        file: 'protocol/proposal/draft-fetcher.ts',
         find: '.filter((bank) => bank !== self);',
         replace: '.filter((bank) => bank !== self && manifest.banks[bank]);',
       },
@@ -62,7 +62,11 @@ export const certificates = [
     fault: 'leaves the phase out of what is signed',
     guarantee: 'termination: a bank that signed the first phase of a slot cannot sign the second',
     edits: [
-      { file: 'protocol/consensus/certificate.ts', find: 'type: ballot.phase,', replace: "type: 'prepare'," },
+      {
+        file: 'consortium/consensus/certificate.ts',
+        find: 'type: ballot.phase,',
+        replace: "type: 'prepare',",
+      },
     ],
     campaign: 'epochs',
     settings: { strategies: ['stale-certificate', 'equivocate'] },
@@ -74,7 +78,7 @@ export const certificates = [
     guarantee: 'agreement: one Byzantine bank decides any value',
     edits: [
       {
-        file: 'protocol/consensus/consensus.ts',
+        file: 'consortium/consensus/consensus.ts',
         find: 'if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;',
         replace: 'void verifyCertificate;',
       },
@@ -87,7 +91,7 @@ export const certificates = [
     name: 'epoch-not-signed',
     fault: 'leaves the epoch out of what is signed',
     guarantee: 'agreement: a certificate of one epoch decides another',
-    edits: [{ file: 'protocol/signing/statement.ts', find: 'uint64(statement.epoch),', replace: '' }],
+    edits: [{ file: 'consortium/signing/statement.ts', find: 'uint64(statement.epoch),', replace: '' }],
     campaign: 'epochs',
     settings: { strategies: ['relabelling'], epochs: 2 },
     alarm: /^agreement:/,
@@ -98,7 +102,7 @@ export const certificates = [
     guarantee: 'agreement: a certificate of one consortium decides in another with the same banks',
     edits: [
       {
-        file: 'protocol/signing/statement.ts',
+        file: 'consortium/signing/statement.ts',
         find: 'consortiumId, utf8(statement.type),',
         replace: 'consortiumId.subarray(0, 0), utf8(statement.type),',
       },
@@ -114,7 +118,7 @@ export const certificates = [
     guarantee: 'termination: one Byzantine bank moves the honest banks from view to view',
     edits: [
       {
-        file: 'protocol/consensus/certificate.ts',
+        file: 'consortium/consensus/certificate.ts',
         find: 'if (proof.signers.length < manifest.quorum || proof.highSlots.length !== proof.signers.length) return false;',
         replace: 'if (proof.highSlots.length !== proof.signers.length) return false;',
       },
@@ -129,7 +133,7 @@ export const certificates = [
     guarantee: 'termination: one Byzantine bank moves the honest banks from view to view',
     edits: [
       {
-        file: 'protocol/consensus/pacemaker.ts',
+        file: 'consortium/consensus/pacemaker.ts',
         find: 'return views[this.manifest.faults] ?? -1;',
         replace: 'return views[0] ?? -1;',
       },

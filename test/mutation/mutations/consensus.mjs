@@ -12,17 +12,17 @@ export const consensus = [
     guarantee: 'integrity: an honest bank contradicts itself after a crash',
     edits: [
       {
-        file: 'protocol/wire/effects.ts',
+        file: 'consortium/machine/effects.ts',
         find: '#persist: Uint8Array[] = [];',
         replace: '#persist: Uint8Array[] = []; #before: Uint8Array[] = [];',
       },
       {
-        file: 'protocol/wire/effects.ts',
+        file: 'consortium/machine/effects.ts',
         find: 'const effects = { persist: this.#persist, send',
         replace: 'const effects = { persist: this.#before, send',
       },
       {
-        file: 'protocol/wire/effects.ts',
+        file: 'consortium/machine/effects.ts',
         find: 'this.#persist = [];',
         replace: 'this.#before = this.#persist; this.#persist = [];',
       },
@@ -84,7 +84,7 @@ export const consensus = [
     guarantee: 'agreement: a restarted bank votes against a value that it helped to decide',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: "this.wal.write({ type: 'locked', certificate });",
         replace: '',
       },
@@ -99,7 +99,7 @@ export const consensus = [
     guarantee: 'agreement: a later slot prepares a value other than the decided one',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: "if (this.#lock?.slot.view === slot.view && !equalBytes(this.#lock.value, value)) return 'against-lock';",
         replace: '',
       },
@@ -114,7 +114,7 @@ export const consensus = [
     guarantee: 'agreement: a later view decides another value',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: "if (required && !equalBytes(required.value, value)) return 'against-justification';",
         replace: '',
       },
@@ -129,7 +129,7 @@ export const consensus = [
     guarantee: 'agreement: two quorums share no honest bank',
     edits: [
       {
-        file: 'protocol/config/quorum.ts',
+        file: 'consortium/manifest/quorum.ts',
         find: 'return Math.ceil((banks + faults + 1) / 2);',
         replace: 'return Math.max(1, 2 * faults);',
       },
@@ -144,7 +144,7 @@ export const consensus = [
     guarantee: 'agreement: two quorums share no honest bank',
     edits: [
       {
-        file: 'protocol/config/quorum.ts',
+        file: 'consortium/manifest/quorum.ts',
         find: 'return Math.ceil((banks + faults + 1) / 2);',
         replace: 'return Math.ceil(banks / 2);',
       },
@@ -159,7 +159,7 @@ export const consensus = [
     guarantee: 'agreement: later slots are not bound by what earlier ones prepared',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: "if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';",
         replace: '',
       },
@@ -174,7 +174,7 @@ export const consensus = [
     guarantee: 'agreement: two slots of a view decide different values',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: "if (this.#highestSigned && compareSlots(slot, this.#highestSigned) < 0) return 'slot-passed';",
         replace: '',
       },
@@ -189,19 +189,19 @@ export const consensus = [
     guarantee: 'agreement: a value is decided that no timeout reported',
     edits: [
       {
-        file: 'protocol/consensus/consensus.ts',
+        file: 'consortium/consensus/consensus.ts',
         find: 'if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {',
         replace: 'if (certificate.slot.view !== this.#view) {',
       },
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: `if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';`,
         replace:
           "if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';",
       },
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: `if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) < 0) return 'slot-passed';`,
         replace:
@@ -218,12 +218,12 @@ export const consensus = [
     guarantee: 'agreement: the next leader may propose a value other than the decided one',
     edits: [
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: 'timeoutStatement(this.epoch, view, this.#lock?.slot ?? null);',
         replace: 'timeoutStatement(this.epoch, view, null);',
       },
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: 'this.#abandoned = view; this.#reported = this.#lock;',
         replace: 'this.#abandoned = view; this.#reported = null;',
       },
@@ -238,7 +238,7 @@ export const consensus = [
     guarantee: 'agreement: a leader hides that a value may have been decided',
     edits: [
       {
-        file: 'protocol/consensus/certificate.ts',
+        file: 'consortium/consensus/certificate.ts',
         find: 'if ((highest === null) !== (proof.certificate === null)) return false;',
         replace: '',
       },
@@ -253,12 +253,12 @@ export const consensus = [
     guarantee: 'agreement: a value is decided that no later view repeats',
     edits: [
       {
-        file: 'protocol/consensus/consensus.ts',
+        file: 'consortium/consensus/consensus.ts',
         find: 'if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {',
         replace: 'if (certificate.slot.view > this.#view) {',
       },
       {
-        file: 'protocol/consensus/safety.ts',
+        file: 'consortium/consensus/safety.ts',
         find: `if (prepared.phase !== 'prepare' || prepared.epoch !== this.epoch) return 'not-prepared';
     if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) < 0) return 'slot-passed';`,
@@ -276,7 +276,7 @@ export const consensus = [
       'termination: a timeout that is lost, or sent to a bank that restarts, keeps the others in the view',
     edits: [
       {
-        file: 'protocol/consensus/consensus.ts',
+        file: 'consortium/consensus/consensus.ts',
         find: 'else if (id === RESEND_TIMER) this.#resendTimeout();',
         replace: '',
       },
@@ -291,7 +291,7 @@ export const consensus = [
     guarantee: 'termination: no bank enters a view after the second',
     edits: [
       {
-        file: 'protocol/consensus/pacemaker.ts',
+        file: 'consortium/consensus/pacemaker.ts',
         find: 'earlier.view < timeout.view',
         replace: 'earlier.view > timeout.view',
       },
@@ -307,7 +307,7 @@ export const consensus = [
       'termination: banks with different timeout certificates reject everything that the leader can propose',
     edits: [
       {
-        file: 'protocol/consensus/consensus.ts',
+        file: 'consortium/consensus/consensus.ts',
         find: 'this.#justification = proof; if (proof.certificate) this.#learn(proof.certificate);',
         replace: 'if (proof.certificate) this.#learn(proof.certificate);',
       },

@@ -11,7 +11,11 @@ export const decisions = [
     fault: 'votes for its own opinion in a new attempt although it is locked',
     guarantee: 'agreement: both outcomes are certified',
     edits: [
-      { file: 'replication/decisions/lock.ts', find: 'state.lock?.choice ?? opinion', replace: 'opinion' },
+      {
+        file: 'replication/core/decisions/lock.ts',
+        find: 'state.lock?.choice ?? opinion',
+        replace: 'opinion',
+      },
     ],
     campaign: 'decisions',
     settings: {
@@ -32,7 +36,7 @@ export const decisions = [
     guarantee: 'agreement: both outcomes are certified',
     edits: [
       {
-        file: 'replication/decisions/lock.ts',
+        file: 'replication/core/decisions/lock.ts',
         find: 'attempt <= state.lock.attempt',
         replace: 'attempt === state.lock.attempt',
       },
@@ -55,9 +59,9 @@ export const decisions = [
     fault: 'forgets its lock in a restart',
     guarantee: 'agreement: both outcomes are certified',
     edits: [
-      { file: 'replication/decisions/decision.ts', find: 'this.#persist({ quorum });', replace: '' },
+      { file: 'replication/core/decisions/decision.ts', find: 'this.#persist({ quorum });', replace: '' },
       {
-        file: 'replication/decisions/decision.ts',
+        file: 'replication/core/decisions/decision.ts',
         find: 'this.#recordOwnVote(next, vote); }',
         replace: 'this.#recordOwnVote({ ...next, lock: null }, vote); }',
       },
@@ -79,7 +83,7 @@ export const decisions = [
     name: 'decision-lock-not-shown',
     fault: 'does not send its lock',
     guarantee: 'termination: locked and unlocked banks never converge',
-    edits: [{ file: 'replication/decisions/decision.ts', find: 'quorum: this.#lock,', replace: '' }],
+    edits: [{ file: 'replication/core/decisions/decision.ts', find: 'quorum: this.#lock,', replace: '' }],
     campaign: 'decisions',
     settings: {
       banks: 4,
@@ -98,7 +102,11 @@ export const decisions = [
     fault: 'votes without writing to its log',
     guarantee: 'integrity: an honest bank changes its vote',
     edits: [
-      { file: 'replication/decisions/decision.ts', find: 'this.#persist({ votes: [vote] });', replace: '' },
+      {
+        file: 'replication/core/decisions/decision.ts',
+        find: 'this.#persist({ votes: [vote] });',
+        replace: '',
+      },
     ],
     campaign: 'decisions',
     settings: {},
@@ -110,7 +118,7 @@ export const decisions = [
     guarantee: 'finality: a final decision is open again',
     edits: [
       {
-        file: 'replication/decisions/decision.ts',
+        file: 'replication/core/decisions/decision.ts',
         find: 'this.#persist({ quorum: certificate });',
         replace: '',
       },
@@ -125,7 +133,7 @@ export const decisions = [
     guarantee: 'confirmation: rounds confirm nothing',
     edits: [
       {
-        file: 'replication/decisions/decision.ts',
+        file: 'replication/core/decisions/decision.ts',
         find: 'isBacked && nextRound',
         replace: 'this.#state.round > 0 && nextRound',
       },
@@ -140,7 +148,7 @@ export const decisions = [
     guarantee: 'certificate: fewer than a quorum decide',
     edits: [
       {
-        file: 'replication/decisions/decision.ts',
+        file: 'replication/core/decisions/decision.ts',
         find: 'equal.length >= this.#context.terms.threshold',
         replace: 'equal.length >= this.#context.terms.threshold - this.#votes.proofs.size',
       },
@@ -153,7 +161,7 @@ export const decisions = [
     name: 'decision-invited-by-one',
     fault: 'follows a single bank to a later attempt',
     guarantee: 'attempts: a Byzantine bank uses up the attempts',
-    edits: [{ file: 'replication/decisions/decision.ts', find: 'this.#voter.faults + 1', replace: '1' }],
+    edits: [{ file: 'replication/core/decisions/decision.ts', find: 'this.#voter.faults + 1', replace: '1' }],
     campaign: 'decisions',
     settings: {},
     alarm: /^attempts:/,
@@ -164,7 +172,7 @@ export const decisions = [
     guarantee: 'agreement: both outcomes are certified',
     edits: [
       {
-        file: 'replication/decisions/terms.ts',
+        file: 'replication/core/decisions/terms.ts',
         find: 'threshold: quorum }',
         replace: 'threshold: (banks) => (banks >> 1) + 1 }',
       },
@@ -178,7 +186,11 @@ export const decisions = [
     fault: 'counts a bank that changed its vote',
     guarantee: 'counting: a bank that is proven faulty affects the outcome',
     edits: [
-      { file: 'replication/decisions/votes.ts', find: 'vote && !this.proofs.has(bank)', replace: 'vote' },
+      {
+        file: 'replication/core/decisions/votes.ts',
+        find: 'vote && !this.proofs.has(bank)',
+        replace: 'vote',
+      },
     ],
     campaign: 'decisions',
     settings: {},
@@ -189,7 +201,11 @@ export const decisions = [
     fault: 'counts one voter several times in a quorum',
     guarantee: 'certificate: a Byzantine bank decides alone',
     edits: [
-      { file: 'replication/decisions/votes.ts', find: 'vote.bank <= votes', replace: 'vote.bank < votes' },
+      {
+        file: 'replication/core/decisions/votes.ts',
+        find: 'vote.bank <= votes',
+        replace: 'vote.bank < votes',
+      },
     ],
     campaign: 'decisions',
     settings: { banks: 4, adversaries: ['forge'] },
@@ -201,7 +217,7 @@ export const decisions = [
     guarantee: 'certificate: a Byzantine bank decides alone',
     edits: [
       {
-        file: 'replication/decisions/votes.ts',
+        file: 'replication/core/decisions/votes.ts',
         find: 'for (const vote of votes) this.checkVote(vote);',
         replace: '',
       },
@@ -214,7 +230,7 @@ export const decisions = [
     name: 'decision-rounds-mixed',
     fault: 'accepts votes of earlier rounds in a certificate',
     guarantee: 'certificate: an outcome is final although no bank is locked on it',
-    edits: [{ file: 'replication/decisions/votes.ts', find: 'vote.round !== round', replace: 'false' }],
+    edits: [{ file: 'replication/core/decisions/votes.ts', find: 'vote.round !== round', replace: 'false' }],
     campaign: 'decisions',
     settings: { banks: 4, adversaries: ['forge'] },
     alarm: /^certificate:/,
@@ -223,7 +239,9 @@ export const decisions = [
     name: 'decision-terms-unsigned',
     fault: 'signs votes without the terms',
     guarantee: 'certificate: a certificate is valid for another question',
-    edits: [{ file: 'replication/decisions/votes.ts', find: '[this.digest, encode', replace: '[encode' }],
+    edits: [
+      { file: 'replication/core/decisions/votes.ts', find: '[this.digest, encode', replace: '[encode' },
+    ],
     campaign: 'decisions',
     settings: { banks: 4, adversaries: ['forge'] },
     alarm: /^certificate:/,
@@ -233,7 +251,11 @@ export const decisions = [
     fault: 'treats votes of two attempts as a changed vote',
     guarantee: 'accusation: an honest bank is accused',
     edits: [
-      { file: 'replication/decisions/votes.ts', find: 'first.attempt !== second.attempt', replace: 'false' },
+      {
+        file: 'replication/core/decisions/votes.ts',
+        find: 'first.attempt !== second.attempt',
+        replace: 'false',
+      },
     ],
     campaign: 'decisions',
     settings: { banks: 4, adversaries: ['forge'] },
@@ -244,7 +266,7 @@ export const decisions = [
     fault: 'sends its votes without writing them',
     guarantee: 'equivocation: a restarted bank signs another choice',
     edits: [
-      { file: 'node/replication/decision-host.ts', find: 'if (entries.length > 0)', replace: 'if (false)' },
+      { file: 'replication/node/decision-host.ts', find: 'if (entries.length > 0)', replace: 'if (false)' },
     ],
     campaign: 'decision-host',
     attack: 'a restarted bank repeats its vote, and signs no other',
@@ -255,7 +277,7 @@ export const decisions = [
     fault: 'votes on a second subject under one id',
     guarantee: 'equivocation: one id is certified for two questions',
     edits: [
-      { file: 'node/replication/decision-host.ts', find: '!known && bound.length > 0', replace: 'false' },
+      { file: 'replication/node/decision-host.ts', find: '!known && bound.length > 0', replace: 'false' },
     ],
     campaign: 'decision-host',
     attack: 'a restarted bank repeats its vote, and signs no other',
@@ -283,7 +305,7 @@ export const decisions = [
     guarantee: 'equivocation: a bank votes again where it may have voted',
     edits: [
       {
-        file: 'node/replication/decision-host.ts',
+        file: 'replication/node/decision-host.ts',
         find: "if (record.type === 'lost') isLost = true;",
         replace: "if (record.type === 'lost') isLost = false;",
       },
@@ -298,7 +320,7 @@ export const decisions = [
     guarantee: 'durability: a restart loses a signed document',
     edits: [
       {
-        file: 'node/replication/decision-host.ts',
+        file: 'replication/node/decision-host.ts',
         find: 'if (isCertified) question.sender = null;',
         replace: '',
       },
@@ -312,7 +334,7 @@ export const decisions = [
     fault: 'stops resending its votes after the timeout',
     guarantee: 'termination: a bank that was restarted never gets the earlier votes',
     edits: [
-      { file: 'node/replication/decision-host.ts', find: 'stalled.push(question)', replace: 'continue' },
+      { file: 'replication/node/decision-host.ts', find: 'stalled.push(question)', replace: 'continue' },
     ],
     campaign: 'decision-host',
     attack: 'votes that are hours apart decide, although a voter has forgotten the earlier ones',
@@ -324,7 +346,7 @@ export const decisions = [
     guarantee: 'memory: one bank exhausts it',
     edits: [
       {
-        file: 'node/replication/decision-host.ts',
+        file: 'replication/node/decision-host.ts',
         find: 'charged.length >= MAX_QUESTIONS',
         replace: 'false',
       },
@@ -339,7 +361,7 @@ export const decisions = [
     guarantee: 'disk: one bank fills it',
     edits: [
       {
-        file: 'node/replication/decision-host.ts',
+        file: 'replication/node/decision-host.ts',
         find: 'question.sender === null ? unwritten.splice(0) : []',
         replace: 'unwritten.splice(0)',
       },

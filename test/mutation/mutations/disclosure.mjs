@@ -182,7 +182,7 @@ export const disclosure = [
     guarantee: "confidentiality: a Byzantine bank has other banks' records opened in every epoch",
     edits: [
       {
-        file: 'protocol/config/chain.ts',
+        file: 'consortium/manifest/chain.ts',
         find: 'decayed(penalty) + (unopened.get(bank) ?? 0)',
         replace: 'decayed(penalty) + 0 * (unopened.get(bank) ?? 0)',
       },

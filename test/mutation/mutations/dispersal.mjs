@@ -27,7 +27,7 @@ export const dispersal = [
     guarantee: 'integrity: an honest bank releases a false sum, and is suspected',
     edits: [
       {
-        file: 'protocol/dispersal/slice-check.ts',
+        file: 'protocol/slices/slice-check.ts',
         find: '? statistics.verify({ x: receiver + 1, ys: share })',
         replace: '? true',
       },
@@ -72,7 +72,7 @@ export const dispersal = [
     guarantee: 'termination: Byzantine holders that release nothing keep a dispersal closed',
     edits: [
       {
-        file: 'protocol/dispersal/slice-check.ts',
+        file: 'protocol/slices/slice-check.ts',
         find: 'k: quorum - faults,',
         replace: 'k: size - 2 * faults,',
       },
@@ -87,7 +87,7 @@ export const dispersal = [
     guarantee: 'termination: Byzantine holders that release nothing keep a dispersal closed',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: '.filter(({ count }) => count >= manifest.quorum)',
         replace: '.filter(({ count }) => count >= manifest.quorum - 1)',
       },
@@ -102,12 +102,12 @@ export const dispersal = [
     guarantee: 'termination: too few banks can release a share of the sum',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: '.filter(({ count }) => count >= manifest.quorum)',
         replace: '.filter(({ count }) => count >= manifest.faults + 1)',
       },
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: 'const holders = held.slice(0, manifest.quorum);',
         replace: 'const holders = held.slice(0, manifest.faults + 1);',
       },
@@ -122,7 +122,7 @@ export const dispersal = [
     guarantee: 'result: a Byzantine bank opens a version other than the one it is listed with',
     edits: [
       {
-        file: 'protocol/dispersal/slice-payload.ts',
+        file: 'protocol/slices/slice-payload.ts',
         find: "if (!entries.every(asClaimed)) return { verdict: 'contradicts-claims' };",
         replace: 'void asClaimed;',
       },

@@ -12,7 +12,7 @@ export const dkg = [
     guarantee: 'the last mover chooses the public key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'equalBytes(commitToPart(bank.id, constant), this.#offers[dealer]!.partCommitment)',
         replace: 'true',
       },
@@ -27,7 +27,7 @@ export const dkg = [
     guarantee: 'all banks hold shares of one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'return equalBytes(constant,',
         replace: 'return true || equalBytes(constant,',
       },
@@ -42,7 +42,7 @@ export const dkg = [
     guarantee: 'all banks hold shares of one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'isShareOf(dealt, bank, encodeScalar(value), this.#group)',
         replace: 'true',
       },
@@ -57,7 +57,7 @@ export const dkg = [
     guarantee: 'all banks hold shares of one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'dealt.commitments.length !== oprfThreshold(faults)',
         replace: 'false',
       },
@@ -71,7 +71,7 @@ export const dkg = [
     fault: 'accepts a dealing to too few banks',
     guarantee: 'all banks hold shares of one key',
     edits: [
-      { file: 'protocol/oprf/dkg/dkg.ts', find: 'dealt.padded.length !== banks.length', replace: 'false' },
+      { file: 'consortium/dkg/dkg.ts', find: 'dealt.padded.length !== banks.length', replace: 'false' },
     ],
     campaign: 'dkg',
     attack: 'a bank left out',
@@ -81,7 +81,7 @@ export const dkg = [
     name: 'dkg-elements-unchecked',
     fault: 'does not check that commitments are group elements',
     guarantee: 'a bad dealing identifies its dealer',
-    edits: [{ file: 'protocol/oprf/dkg/dkg.ts', find: '!this.#group.isElement(each)', replace: 'false' }],
+    edits: [{ file: 'consortium/dkg/dkg.ts', find: '!this.#group.isElement(each)', replace: 'false' }],
     campaign: 'dkg',
     attack: 'no element',
     alarm: /^dkg:/,
@@ -90,7 +90,7 @@ export const dkg = [
     name: 'dkg-scalars-unchecked',
     fault: 'does not check that encrypted shares are scalars',
     guarantee: 'a bad dealing identifies its dealer',
-    edits: [{ file: 'protocol/oprf/dkg/dkg.ts', find: 'scalarOrNull(each) === null', replace: 'false' }],
+    edits: [{ file: 'consortium/dkg/dkg.ts', find: 'scalarOrNull(each) === null', replace: 'false' }],
     campaign: 'dkg',
     attack: 'no scalar',
     alarm: /^dkg:/,
@@ -101,7 +101,7 @@ export const dkg = [
     guarantee: 'secrecy of the OPRF key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: '!verifyDleq(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof)',
         replace: 'false',
       },
@@ -115,7 +115,7 @@ export const dkg = [
     fault: 'does not bind a proof to its dealer',
     guarantee: 'secrecy of the OPRF key',
     edits: [
-      { file: 'protocol/oprf/dkg/dkg.ts', find: 'this.#session, uint64(dealer)', replace: 'this.#session' },
+      { file: 'consortium/dkg/dkg.ts', find: 'this.#session, uint64(dealer)', replace: 'this.#session' },
     ],
     campaign: 'dkg',
     attack: 'a complaint as a decryption oracle',
@@ -127,7 +127,7 @@ export const dkg = [
     guarantee: 'integrity: an honest bank is convicted',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'dkg.#decryptShare(dealer, dealt, bank, shared) !== null',
         replace: 'false',
       },
@@ -141,7 +141,7 @@ export const dkg = [
     fault: 'decrypts the share of a complaint with an unproven key',
     guarantee: 'integrity: an honest bank is convicted',
     edits: [
-      { file: 'protocol/oprf/dkg/dkg.ts', find: '!verifyDleq( dkg.', replace: 'false && !verifyDleq( dkg.' },
+      { file: 'consortium/dkg/dkg.ts', find: '!verifyDleq( dkg.', replace: 'false && !verifyDleq( dkg.' },
     ],
     campaign: 'dkg',
     attack: 'a complaint with a false key',
@@ -153,7 +153,7 @@ export const dkg = [
     guarantee: 'integrity: an honest bank is convicted',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: '!this.identity.verify(',
         replace: 'false && !this.identity.verify(',
       },
@@ -166,7 +166,7 @@ export const dkg = [
     name: 'dkg-plan-unsigned',
     fault: 'signs a dealing for any plan',
     guarantee: 'integrity: an honest bank is convicted',
-    edits: [{ file: 'protocol/oprf/dkg/dkg.ts', find: 'encode(planCodec, plan)', replace: 'plan.context' }],
+    edits: [{ file: 'consortium/dkg/dkg.ts', find: 'encode(planCodec, plan)', replace: 'plan.context' }],
     campaign: 'dkg',
     attack: 'a dealing under another plan',
     alarm: /^dkg:/,
@@ -177,7 +177,7 @@ export const dkg = [
     guarantee: 'integrity: an honest bank is convicted',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: 'formerIndex({ ...plan, banks: trusted }, accused) < 0',
         replace: 'false',
       },
@@ -192,7 +192,7 @@ export const dkg = [
     guarantee: 'secrecy of the OPRF key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/offer.ts',
+        file: 'consortium/dkg/offer.ts',
         find: '!identity.verify(',
         replace: 'false && !identity.verify(',
       },
@@ -207,7 +207,7 @@ export const dkg = [
     guarantee: 'secrecy of the OPRF key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/offer.ts',
+        file: 'consortium/dkg/offer.ts',
         find: 'encode(predecessorCodec, predecessor), body',
         replace: 'body',
       },
@@ -220,7 +220,7 @@ export const dkg = [
     name: 'dkg-own-offer-unchecked',
     fault: 'deals although its own offer was replaced',
     guarantee: 'secrecy of the OPRF key',
-    edits: [{ file: 'protocol/oprf/dkg/dkg.ts', find: 'this.#ownSecret(dealer, oneTime);', replace: '' }],
+    edits: [{ file: 'consortium/dkg/dkg.ts', find: 'this.#ownSecret(dealer, oneTime);', replace: '' }],
     campaign: 'dkg',
     attack: 'a thief offers in the name of a',
     alarm: /^dkg:/,
@@ -231,7 +231,7 @@ export const dkg = [
     guarantee: 'integrity: an honest bank is convicted',
     edits: [
       {
-        file: 'protocol/oprf/dkg/dkg.ts',
+        file: 'consortium/dkg/dkg.ts',
         find: '!this.#isBoundTo(dealer, group.multiplyBase(secret))',
         replace: 'false',
       },
@@ -246,7 +246,7 @@ export const dkg = [
     guarantee: 'secrecy of the OPRF key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'newcomers + before.faults >=',
         replace: 'newcomers >=',
       },
@@ -261,7 +261,7 @@ export const dkg = [
     guarantee: 'all banks hold shares of one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'dealers >= oprfThreshold',
         replace: 'dealers + 1 >= oprfThreshold',
       },
@@ -274,7 +274,7 @@ export const dkg = [
     name: 'dkg-outlives-a-bank',
     fault: 'keeps the key when a bank leaves',
     guarantee: 'secrecy of the OPRF key',
-    edits: [{ file: 'protocol/oprf/dkg/resharing-rules.ts', find: 'if (gone)', replace: 'if (false)' }],
+    edits: [{ file: 'consortium/dkg/resharing-rules.ts', find: 'if (gone)', replace: 'if (false)' }],
     campaign: 'dkg',
     attack: 'a bank leaves with its share',
     alarm: /^dkg:/,
@@ -285,7 +285,7 @@ export const dkg = [
     guarantee: 'secrecy of the OPRF key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'after.faults >= oprfThreshold(before.faults)',
         replace: 'false',
       },
@@ -298,9 +298,7 @@ export const dkg = [
     name: 'dkg-given-up',
     fault: 'accepts a successor with the `shared` profile',
     guarantee: 'no guess is tested offline',
-    edits: [
-      { file: 'protocol/oprf/dkg/resharing-rules.ts', find: 'return old ?', replace: 'return false ?' },
-    ],
+    edits: [{ file: 'consortium/dkg/resharing-rules.ts', find: 'return old ?', replace: 'return false ?' }],
     campaign: 'dkg',
     attack: 'a return to the shared profile',
     alarm: /^dkg:/,
@@ -311,7 +309,7 @@ export const dkg = [
     guarantee: 'a version identifies one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'version === old + 1',
         replace: 'version !== old',
       },
@@ -326,7 +324,7 @@ export const dkg = [
     guarantee: 'a version identifies one key',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'isKept !== (next.version === old.version)',
         replace: 'false',
       },
@@ -339,7 +337,7 @@ export const dkg = [
     name: 'dkg-shares-outlive-keys',
     fault: "accepts a bank's new keys with the old shares",
     guarantee: 'secrecy of the OPRF key',
-    edits: [{ file: 'protocol/oprf/dkg/resharing-rules.ts', find: 'isShuffled &&', replace: 'false &&' }],
+    edits: [{ file: 'consortium/dkg/resharing-rules.ts', find: 'isShuffled &&', replace: 'false &&' }],
     campaign: 'dkg',
     attack: 'new keys and the stolen share',
     alarm: /^dkg:/,
@@ -350,7 +348,7 @@ export const dkg = [
     guarantee: 'the bound on guesses',
     edits: [
       {
-        file: 'protocol/oprf/terms.ts',
+        file: 'consortium/manifest/oprf-terms.ts',
         find: 'terms.commitments.length !== oprfThreshold(faults)',
         replace: 'false',
       },
@@ -363,7 +361,9 @@ export const dkg = [
     name: 'dkg-neutral-commitment',
     fault: 'accepts a manifest in which a commitment is the identity element',
     guarantee: 'the bound on guesses',
-    edits: [{ file: 'protocol/oprf/terms.ts', find: 'nobleRistretto.isElement(each)', replace: 'true' }],
+    edits: [
+      { file: 'consortium/manifest/oprf-terms.ts', find: 'nobleRistretto.isElement(each)', replace: 'true' },
+    ],
     campaign: 'dkg',
     attack: 'terms of a lower threshold',
     alarm: /^dkg:/,
@@ -416,7 +416,7 @@ export const dkg = [
     name: 'dkg-offers-ignored',
     fault: 'accepts the `shared` profile for banks that made DKG offers',
     guarantee: 'no guess is tested offline',
-    edits: [{ file: 'protocol/config/manifest-proposal.ts', find: 'bank === undefined', replace: 'true' }],
+    edits: [{ file: 'consortium/setup/manifest-proposal.ts', find: 'bank === undefined', replace: 'true' }],
     campaign: 'dkg',
     attack: 'a proposal that ignores offers',
     alarm: /^dkg:/,
@@ -426,7 +426,7 @@ export const dkg = [
     fault: 'does not notice that its offer is missing from a proposal',
     guarantee: 'no guess is tested offline',
     edits: [
-      { file: 'protocol/config/setup.ts', find: '!equalOrAbsent(', replace: 'false && !equalOrAbsent(' },
+      { file: 'consortium/setup/setup.ts', find: '!equalOrAbsent(', replace: 'false && !equalOrAbsent(' },
     ],
     campaign: 'dkg',
     attack: 'a proposal stripped of offers',
@@ -436,7 +436,7 @@ export const dkg = [
     name: 'dkg-signed-without-share',
     fault: 'signs a manifest for which it has no share',
     guarantee: 'all banks hold shares of one key',
-    edits: [{ file: 'protocol/config/setup.ts', find: 'if (body.oprf &&', replace: 'if (false &&' }],
+    edits: [{ file: 'consortium/setup/setup.ts', find: 'if (body.oprf &&', replace: 'if (false &&' }],
     campaign: 'dkg',
     attack: 'a signature without the share',
     alarm: /^dkg:/,
@@ -445,7 +445,7 @@ export const dkg = [
     name: 'dkg-bank-twice',
     fault: 'deals to a bank as often as it is listed',
     guarantee: 'secrecy of the OPRF key',
-    edits: [{ file: 'protocol/oprf/dkg/resharing-rules.ts', find: 'if (twice)', replace: 'if (false)' }],
+    edits: [{ file: 'consortium/dkg/resharing-rules.ts', find: 'if (twice)', replace: 'if (false)' }],
     campaign: 'dkg',
     attack: 'a Byzantine bank listed three times',
     alarm: /^dkg:/,
@@ -456,7 +456,7 @@ export const dkg = [
     guarantee: 'the honest banks can evaluate the OPRF alone',
     edits: [
       {
-        file: 'protocol/oprf/dkg/resharing-rules.ts',
+        file: 'consortium/dkg/resharing-rules.ts',
         find: 'banks.length - faults',
         replace: 'banks.length',
       },

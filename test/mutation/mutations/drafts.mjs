@@ -109,7 +109,7 @@ export const drafts = [
     guarantee: 'termination: a bank waits for a record that nobody has',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: 'equalBytes(tableDigest(salt, table), header.table)',
         replace: 'true',
       },

@@ -12,7 +12,7 @@ export const engines = [
     guarantee: 'no honest replica is proven faulty',
     edits: [
       {
-        file: 'replication/linear/height.ts',
+        file: 'replication/core/linear/height.ts',
         find: 'if (this.#decision || this.abstains) return;',
         replace: 'if (this.#decision) return;',
       },
@@ -26,7 +26,11 @@ export const engines = [
     fault: 'signs a timeout although it lost its log',
     guarantee: 'total order: the timeout denies a lock',
     edits: [
-      { file: 'replication/linear/height.ts', find: 'round === 0 || this.abstains', replace: 'round === 0' },
+      {
+        file: 'replication/core/linear/height.ts',
+        find: 'round === 0 || this.abstains',
+        replace: 'round === 0',
+      },
     ],
     campaign: 'engines',
     attack: 'linear: a view change after',
@@ -38,7 +42,7 @@ export const engines = [
     guarantee: 'no honest replica is proven faulty',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: 'if (this.context.abstainsThrough !== 0)',
         replace: 'if (false)',
       },
@@ -52,7 +56,7 @@ export const engines = [
     fault: 'rejoins at a height before the block of its nonce',
     guarantee: 'no honest replica is proven faulty',
     edits: [
-      { file: 'replication/linear/linear.ts', find: '&& this.#height.first > input.index', replace: '' },
+      { file: 'replication/core/linear/linear.ts', find: '&& this.#height.first > input.index', replace: '' },
     ],
     campaign: 'engines',
     attack: 'linear: old blocks',
@@ -64,7 +68,7 @@ export const engines = [
     guarantee: 'progress without a timeout',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: 'message.abstains && from === this.#views.leader',
         replace: 'false',
       },
@@ -79,7 +83,7 @@ export const engines = [
     guarantee: 'a rolled-back replica stops',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: 'this.#height.hasForgotten(certificate)',
         replace: 'false',
       },
@@ -94,7 +98,7 @@ export const engines = [
     guarantee: 'an equivocation leaves a proof',
     edits: [
       {
-        file: 'protocol/evidence/equivocation-detector.ts',
+        file: 'consortium/signing/equivocation-detector.ts',
         find: 'if (!later.verified) return null;',
         replace: '',
       },
@@ -109,7 +113,7 @@ export const engines = [
     guarantee: 'total order: a view change leaves out a certificate',
     edits: [
       {
-        file: 'replication/pbft/pbft.ts',
+        file: 'replication/core/pbft/pbft.ts',
         find: 'input.index - 1 + this.context.settings.window',
         replace: 'input.index',
       },
@@ -122,7 +126,9 @@ export const engines = [
     name: 'pbft-abstention-compacted-away',
     fault: 'forgets its abstention when the log is compacted',
     guarantee: 'no honest replica is proven faulty',
-    edits: [{ file: 'replication/pbft/wal.ts', find: 'if (this.firstView !== 0)', replace: 'if (false)' }],
+    edits: [
+      { file: 'replication/core/pbft/wal.ts', find: 'if (this.firstView !== 0)', replace: 'if (false)' },
+    ],
     campaign: 'engines',
     attack: 'pbft: a view change while',
     alarm: /^double-vote:/,
@@ -133,7 +139,7 @@ export const engines = [
     guarantee: 'total order: a forgotten view change leaves out its commits',
     edits: [
       {
-        file: 'replication/pbft/pbft.ts',
+        file: 'replication/core/pbft/pbft.ts',
         find: 'decided.statement.view + 1',
         replace: 'decided.statement.view',
       },
@@ -146,7 +152,7 @@ export const engines = [
     name: 'pbft-lost-proposes',
     fault: 'proposes although it lost its log',
     guarantee: 'no honest replica is proven faulty',
-    edits: [{ file: 'replication/pbft/ordering.ts', find: 'context.wal.mayVote &&', replace: '' }],
+    edits: [{ file: 'replication/core/pbft/ordering.ts', find: 'context.wal.mayVote &&', replace: '' }],
     campaign: 'engines',
     attack: 'pbft: the primary loses',
     alarm: /^double-vote:/,
@@ -155,7 +161,9 @@ export const engines = [
     name: 'pbft-abstaining-primary-awaited',
     fault: 'waits for a primary that abstains',
     guarantee: 'progress without a timeout',
-    edits: [{ file: 'replication/pbft/pbft.ts', find: 'this.#abstaining.has(primary)', replace: 'false' }],
+    edits: [
+      { file: 'replication/core/pbft/pbft.ts', find: 'this.#abstaining.has(primary)', replace: 'false' },
+    ],
     campaign: 'engines',
     attack: 'pbft: the primary loses',
     alarm: /^termination:/,
@@ -164,7 +172,9 @@ export const engines = [
     name: 'pbft-complains-ahead',
     fault: 'complains about the primary of a view that no quorum has reached',
     guarantee: 'the bound on forgotten view changes',
-    edits: [{ file: 'replication/pbft/pbft.ts', find: '(wal.active || this.#views.isDue)', replace: 'true' }],
+    edits: [
+      { file: 'replication/core/pbft/pbft.ts', find: '(wal.active || this.#views.isDue)', replace: 'true' },
+    ],
     campaign: 'engines',
     attack: 'pbft: an unfit primary',
     alarm: /^order:/,
@@ -175,7 +185,7 @@ export const engines = [
     guarantee: 'a rolled-back replica stops',
     edits: [
       {
-        file: 'replication/pbft/context.ts',
+        file: 'replication/core/pbft/context.ts',
         find: 'this.wal.abstains || !signers',
         replace: 'true || !signers',
       },
@@ -188,7 +198,9 @@ export const engines = [
     name: 'pbft-votes-during-view-change',
     fault: 'prepares before it has the new-view message',
     guarantee: 'total order: the new primary replaces a committed entry',
-    edits: [{ file: 'replication/pbft/ordering.ts', find: '} else if (wal.active) {', replace: '} else {' }],
+    edits: [
+      { file: 'replication/core/pbft/ordering.ts', find: '} else if (wal.active) {', replace: '} else {' },
+    ],
     campaign: 'engines',
     attack: 'pbft: a proposal before',
     alarm: /^order:/,
@@ -197,7 +209,7 @@ export const engines = [
     name: 'pbft-proposes-during-view-change',
     fault: 'proposes before it has started its view',
     guarantee: 'total order: it may contradict its own new-view message',
-    edits: [{ file: 'replication/pbft/ordering.ts', find: 'context.wal.active &&', replace: '' }],
+    edits: [{ file: 'replication/core/pbft/ordering.ts', find: 'context.wal.active &&', replace: '' }],
     campaign: 'engines',
     attack: 'pbft: a proposal before',
     alarm: /^order:/,
@@ -207,7 +219,7 @@ export const engines = [
     fault: 'grants a vote although it lost its log',
     guarantee: 'total order: a leader lacks a committed entry',
     edits: [
-      { file: 'replication/raft/raft.ts', find: 'upToDate && !this.#wal.abstains', replace: 'upToDate' },
+      { file: 'replication/core/raft/raft.ts', find: 'upToDate && !this.#wal.abstains', replace: 'upToDate' },
     ],
     campaign: 'engines',
     attack: 'raft: a candidate without',
@@ -219,7 +231,7 @@ export const engines = [
     guarantee: 'total order: two leaders in one term',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'hasLostState || this.#wal.abstains',
         replace: 'hasLostState',
       },
@@ -233,7 +245,11 @@ export const engines = [
     fault: 'forgets its abstention when the log is compacted',
     guarantee: 'total order: a leader lacks a committed entry',
     edits: [
-      { file: 'replication/raft/wal.ts', find: 'if (this.abstains) records', replace: 'if (false) records' },
+      {
+        file: 'replication/core/raft/wal.ts',
+        find: 'if (this.abstains) records',
+        replace: 'if (false) records',
+      },
     ],
     campaign: 'engines',
     attack: 'raft: a candidate without',
@@ -245,7 +261,7 @@ export const engines = [
     guarantee: 'total order: a forgotten vote elects a leader without the entry',
     edits: [
       {
-        file: 'replication/raft/leader.ts',
+        file: 'replication/core/raft/leader.ts',
         find: '!abstains && index > progress.counted',
         replace: 'index > progress.counted',
       },
@@ -260,7 +276,7 @@ export const engines = [
     guarantee: 'a leader that cannot commit steps down',
     edits: [
       {
-        file: 'replication/raft/leader.ts',
+        file: 'replication/core/raft/leader.ts',
         find: 'progress.active && !progress.abstains',
         replace: 'progress.active',
       },
@@ -274,7 +290,11 @@ export const engines = [
     fault: 'insists on what a replica acknowledged before it lost its log',
     guarantee: 'the replica catches up',
     edits: [
-      { file: 'replication/raft/leader.ts', find: 'abstains && index <= progress.match', replace: 'false' },
+      {
+        file: 'replication/core/raft/leader.ts',
+        find: 'abstains && index <= progress.match',
+        replace: 'false',
+      },
     ],
     campaign: 'engines',
     attack: 'raft: a majority that needs',
@@ -286,7 +306,7 @@ export const engines = [
     guarantee: 'total order: replaced entries of a backup are executed',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'if (!holds(log, message.match)) return rejected(message.match);',
         replace: '',
       },
@@ -301,7 +321,7 @@ export const engines = [
     guarantee: 'a rolled-back replica stops',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: "message.type === 'heartbeat' && !this.#wal.abstains",
         replace: 'false',
       },
@@ -316,7 +336,7 @@ export const engines = [
     guarantee: 'a leader has a state to continue from',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'this.#leadership || isBehind ||',
         replace: 'this.#leadership ||',
       },
@@ -330,7 +350,7 @@ export const engines = [
     fault: 'stands for election after it lost its state',
     guarantee: 'a leader has a state to continue from',
     edits: [
-      { file: 'replication/raft/raft.ts', find: 'isBehind || hasLostState ||', replace: 'isBehind ||' },
+      { file: 'replication/core/raft/raft.ts', find: 'isBehind || hasLostState ||', replace: 'isBehind ||' },
     ],
     campaign: 'engines',
     attack: 'raft: an election timeout after the loss',
@@ -342,7 +362,7 @@ export const engines = [
     guarantee: 'no replica votes on a lost log',
     edits: [
       {
-        file: 'replication/host/hosted-replica.ts',
+        file: 'replication/core/host/hosted-replica.ts',
         find: 'isEmpty && options.log === undefined',
         replace: 'false',
       },
@@ -357,7 +377,7 @@ export const engines = [
     guarantee: 'no replica votes on a lost log',
     edits: [
       {
-        file: 'replication/host/first-start.ts',
+        file: 'replication/core/host/first-start.ts',
         find: 'isKnown ? KINDS.known : KINDS.unknown',
         replace: 'KINDS.unknown',
       },
@@ -370,7 +390,7 @@ export const engines = [
     name: 'host-late-starter-abstains',
     fault: 'takes every replica that starts late for one that lost its disk',
     guarantee: 'progress with f replicas down',
-    edits: [{ file: 'replication/host/first-start.ts', find: '!this.#hasSeenAll &&', replace: '' }],
+    edits: [{ file: 'replication/core/host/first-start.ts', find: '!this.#hasSeenAll &&', replace: '' }],
     campaign: 'rejoining',
     attack: 'linear: a new replica',
     alarm: /^termination:/,
@@ -381,7 +401,7 @@ export const engines = [
     guarantee: 'a replica rejoins a quiet log',
     edits: [
       {
-        file: 'replication/host/hosted-replica.ts',
+        file: 'replication/core/host/hosted-replica.ts',
         find: 'this.#client.flush(this.#replica.status.abstains);',
         replace: 'this.#client.flush();',
       },
@@ -395,7 +415,11 @@ export const engines = [
     fault: 'ignores that its engine has found a rollback',
     guarantee: 'a rolled-back replica stops',
     edits: [
-      { file: 'replication/host/hosted-replica.ts', find: "event.type === 'rolled-back'", replace: 'false' },
+      {
+        file: 'replication/core/host/hosted-replica.ts',
+        find: "event.type === 'rolled-back'",
+        replace: 'false',
+      },
     ],
     campaign: 'rejoining',
     attack: 'raft: an undeclared backup',
@@ -407,7 +431,7 @@ export const engines = [
     guarantee: 'no honest replica contradicts its votes',
     edits: [
       {
-        file: 'replication/host/hosted-replica.ts',
+        file: 'replication/core/host/hosted-replica.ts',
         find: 'lost: this.#client.isRecovering',
         replace: 'lost: false',
       },

@@ -12,7 +12,7 @@ export const evidence = [
     guarantee: 'integrity: a Byzantine bank has an honest bank accused',
     edits: [
       {
-        file: 'protocol/evidence/evidence-pool.ts',
+        file: 'protocol/evidence-pool.ts',
         find: 'checkEvidence(manifest, evidence, suite);',
         replace: 'void checkEvidence;',
       },
@@ -87,7 +87,7 @@ export const evidence = [
     guarantee: 'accountability: a Byzantine bank shows its fault to one bank, and no other learns of it',
     edits: [
       {
-        file: 'protocol/evidence/evidence-pool.ts',
+        file: 'protocol/evidence-pool.ts',
         find: 'this.#gossip(from, evidence);',
         replace: 'void [from, this.#gossip];',
       },

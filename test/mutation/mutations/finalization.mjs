@@ -11,7 +11,11 @@ export const finalization = [
     fault: 'seals a result that 2f executors signed',
     guarantee: 'integrity: there may be two seals, or one that no honest executor computed',
     edits: [
-      { file: 'protocol/config/quorum.ts', find: 'return 2 * faults + 1;', replace: 'return 2 * faults;' },
+      {
+        file: 'consortium/manifest/quorum.ts',
+        find: 'return 2 * faults + 1;',
+        replace: 'return 2 * faults;',
+      },
     ],
     campaign: 'epochs',
     settings: {},

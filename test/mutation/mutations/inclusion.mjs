@@ -66,7 +66,7 @@ export const inclusion = [
     guarantee: 'inclusion: a leader excludes honest banks from the inputs',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: 'return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);',
         replace: 'return inputs.length < Math.min(manifest.size, manifest.quorum);',
       },
@@ -232,7 +232,7 @@ export const inclusion = [
     guarantee: 'inclusion: versions that only the affected bank holds are not opened',
     edits: [
       {
-        file: 'protocol/proposal/attestations.ts',
+        file: 'protocol/draft/attestations.ts',
         find: 'if (!verifyAcknowledgement(manifest, suite, header, acknowledgement)) return null;',
         replace: 'void verifyAcknowledgement;',
       },

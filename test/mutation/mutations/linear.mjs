@@ -13,7 +13,7 @@ export const linear = [
     guarantee: 'total order: a leader decides alone',
     edits: [
       {
-        file: 'replication/linear/height.ts',
+        file: 'replication/core/linear/height.ts',
         find: "if (!this.context.verify(message.certificate)) return 'bad-certificate';",
         replace: '',
       },
@@ -28,7 +28,7 @@ export const linear = [
     guarantee: 'total order: two blocks at one height',
     edits: [
       {
-        file: 'replication/linear/context.ts',
+        file: 'replication/core/linear/context.ts',
         find: 'quorum(keys.length, faults),',
         replace: 'quorum(keys.length, faults) - 1,',
       },
@@ -43,7 +43,7 @@ export const linear = [
     guarantee: 'total order: a new leader hides the lock',
     edits: [
       {
-        file: 'replication/linear/height.ts',
+        file: 'replication/core/linear/height.ts',
         find: 'justification && !verifyTimeoutCertificate(context.voters, context, justification)',
         replace: 'false',
       },
@@ -67,7 +67,7 @@ export const linear = [
     guarantee: 'a timeout contradicts a second-phase vote',
     edits: [
       {
-        file: 'replication/linear/height-log.ts',
+        file: 'replication/core/linear/height-log.ts',
         find: 'this.context.write(record);',
         replace: "if (record.type !== 'locked') this.context.write(record);",
       },
@@ -89,7 +89,7 @@ export const linear = [
     guarantee: 'a replica votes twice, or cannot read its log',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: 'records.push(...this.#height.log.records);',
         replace: '',
       },
@@ -110,7 +110,7 @@ export const linear = [
     name: 'linear-payload-unchecked',
     fault: 'votes for payloads that it has not checked',
     guarantee: 'an operation is executed that no bank signed',
-    edits: [{ file: 'replication/linear/height.ts', find: '&& this.accept(payload)', replace: '' }],
+    edits: [{ file: 'replication/core/linear/height.ts', find: '&& this.accept(payload)', replace: '' }],
     campaign: 'replication',
     settings: { engine: 'linear', replicas: 4, adversaries: ['impostor'] },
     alarm: /^validity/,
@@ -121,7 +121,7 @@ export const linear = [
     guarantee: 'progress: an index is never filled',
     edits: [
       {
-        file: 'replication/linear/height.ts',
+        file: 'replication/core/linear/height.ts',
         find: "if (block.first !== this.first) return 'bad-block';",
         replace: '',
       },
@@ -136,7 +136,7 @@ export const linear = [
     guarantee: 'total order',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: "'commit' || !isCertificateFor(certificate, block)",
         replace: "'commit'",
       },
@@ -151,7 +151,7 @@ export const linear = [
     guarantee: 'a false state becomes the stable one',
     edits: [
       {
-        file: 'replication/linear/checkpoints.ts',
+        file: 'replication/core/linear/checkpoints.ts',
         find: 'voters.keys, voters.quorum,',
         replace: 'voters.keys, 1,',
       },
@@ -166,7 +166,7 @@ export const linear = [
     guarantee: 'progress: a leader that decides nothing useful stays in office',
     edits: [
       {
-        file: 'replication/linear/linear.ts',
+        file: 'replication/core/linear/linear.ts',
         find: 'this.#views.catchUpTo(block.view);',
         replace: 'this.#views.catchUpTo(block.view); this.#views.onOldestChanged(true);',
       },
@@ -181,7 +181,7 @@ export const linear = [
     guarantee: 'progress: a Byzantine replica ends every view',
     edits: [
       {
-        file: 'replication/linear/view-synchronizer.ts',
+        file: 'replication/core/linear/view-synchronizer.ts',
         find: 'this.#wishedBy(voters.faults + 1)',
         replace: 'this.#wishedBy(1)',
       },
@@ -205,7 +205,7 @@ export const linear = [
     guarantee: 'a replica goes back to an earlier view',
     edits: [
       {
-        file: 'replication/linear/view-synchronizer.ts',
+        file: 'replication/core/linear/view-synchronizer.ts',
         find: 'this.#view > before.view || this.wish > before.wish',
         replace: 'false',
       },
@@ -227,7 +227,7 @@ export const linear = [
     guarantee: 'an honest replica is proven faulty',
     edits: [
       {
-        file: 'replication/linear/evidence.ts',
+        file: 'replication/core/linear/evidence.ts',
         find: 'if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;',
         replace: '',
       },

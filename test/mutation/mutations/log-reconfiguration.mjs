@@ -12,7 +12,7 @@ export const logReconfiguration = [
     guarantee: 'reconfiguration: too few banks replace the manifest',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'consenting.length >= configuration.quorum',
         replace: 'consenting.length >= configuration.quorum - 1',
       },
@@ -27,7 +27,7 @@ export const logReconfiguration = [
     guarantee: 'reconfiguration: one bank chooses the successor',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'latest !== null && equalBytes(latest.manifests, manifests)',
         replace: 'latest !== null',
       },
@@ -42,7 +42,7 @@ export const logReconfiguration = [
     guarantee: 'reconfiguration: a bank consents against its will',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'if (number < (latestOf(id)?.number ?? 0)) return null;',
         replace: '',
       },
@@ -57,7 +57,7 @@ export const logReconfiguration = [
     guarantee: 'reconfiguration: the log closes for a manifest that lost',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'if (!equalBytes(manifests.subarray(0, 32), configuration.id)) return null;',
         replace: '',
       },
@@ -72,7 +72,7 @@ export const logReconfiguration = [
     guarantee: 'order: two manifests use one index',
     edits: [
       {
-        file: 'replication/operations/executor.ts',
+        file: 'replication/core/operations/executor.ts',
         find: "if (this.successor) return { type: 'discarded' };",
         replace: '',
       },
@@ -87,7 +87,7 @@ export const logReconfiguration = [
     guarantee: 'reconfiguration: the log goes on under the old manifest',
     edits: [
       {
-        file: 'replication/operations/executor.ts',
+        file: 'replication/core/operations/executor.ts',
         find: 'successor || this.#isCheckpointDue(batches)',
         replace: 'this.#isCheckpointDue(batches)',
       },
@@ -100,7 +100,9 @@ export const logReconfiguration = [
     name: 'final-checkpoint-skipped',
     fault: 'does not sign the final checkpoint if its block has an earlier one',
     guarantee: 'termination: the final checkpoint never becomes stable',
-    edits: [{ file: 'replication/linear/checkpoints.ts', find: 'isFinal || before <', replace: 'before <' }],
+    edits: [
+      { file: 'replication/core/linear/checkpoints.ts', find: 'isFinal || before <', replace: 'before <' },
+    ],
     campaign: 'log',
     attack: 'the linear engine signs the final',
     alarm: /^broken:/,
@@ -111,7 +113,7 @@ export const logReconfiguration = [
     guarantee: 'order: one Byzantine bank gives a new member any state',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'predecessors[i]!.isProven?.(checkpointOf(anchor)) ?? true',
         replace: 'true',
       },
@@ -126,7 +128,7 @@ export const logReconfiguration = [
     guarantee: 'order: a new member continues from an earlier state',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'if (!successor || !equalBytes(successor, predecessors[i + 1]?.id ?? id)) return false;',
         replace: '',
       },
@@ -141,7 +143,7 @@ export const logReconfiguration = [
     guarantee: 'order: a new member continues from an earlier manifest',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'if (anchors.length !== predecessors.length) return false;',
         replace: '',
       },
@@ -156,7 +158,7 @@ export const logReconfiguration = [
     guarantee: 'bounds: one byte draws all final checkpoints, again and again',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: 'if (this.#handled.has(key)) return false;',
         replace: '',
       },
@@ -171,7 +173,7 @@ export const logReconfiguration = [
     guarantee: 'order: a bank speaks under the index of another',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: 'return !isInForce || this.isJoining;',
         replace: 'return this.isJoining;',
       },
@@ -186,7 +188,7 @@ export const logReconfiguration = [
     guarantee: 'durability: under Raft, the loss of one replica ends the log',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: '&& this.effects.confirmed() >= own.header.index',
         replace: '',
       },
@@ -201,7 +203,7 @@ export const logReconfiguration = [
     guarantee: 'termination: a replica that missed the end stays behind',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: 'effects.sendToSuccessor(successor.id, peer, FRAME)',
         replace: 'void peer',
       },
@@ -216,7 +218,7 @@ export const logReconfiguration = [
     guarantee: 'order: a restarted replica uses its engine’s entries under the wrong manifest',
     edits: [
       {
-        file: 'replication/host/hosted-replica.ts',
+        file: 'replication/core/host/hosted-replica.ts',
         find: 'finals: this.#reconfigurer.entries',
         replace: 'finals: []',
       },
@@ -231,7 +233,7 @@ export const logReconfiguration = [
     guarantee: 'order: a replica votes again with a log that it has dropped',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: 'if (!equalOrAbsent(header.successor, successors[i]?.id ?? null))',
         replace: 'if (false)',
       },
@@ -246,7 +248,7 @@ export const logReconfiguration = [
     guarantee: 'durability: no honest bank of the successor has the final state',
     edits: [
       {
-        file: 'replication/host/reconfiguration.ts',
+        file: 'replication/core/host/reconfiguration.ts',
         find: 'if (staying >= needed)',
         replace: 'if (staying >= 1)',
       },
@@ -261,7 +263,7 @@ export const logReconfiguration = [
     guarantee: 'termination: submissions in flight are never executed',
     edits: [
       {
-        file: 'replication/client/client.ts',
+        file: 'replication/core/client/client.ts',
         find: 'batch.signed = signBatch({ ...batch.signed.batch, bank }, authenticator);',
         replace: '',
       },
@@ -276,7 +278,7 @@ export const logReconfiguration = [
     guarantee: 'once: a bank inherits the records of another',
     edits: [
       {
-        file: 'replication/operations/configuration.ts',
+        file: 'replication/core/operations/configuration.ts',
         find: 'configuration?.banks[bank] ?? String(bank)',
         replace: 'String(bank)',
       },
@@ -290,7 +292,11 @@ export const logReconfiguration = [
     fault: 'includes the bank’s index in the digest of a batch',
     guarantee: 'termination: a bank does not recognize its own batch after the change',
     edits: [
-      { file: 'replication/operations/operation.ts', find: 'body.subarray(BANK_LENGTH)', replace: 'body' },
+      {
+        file: 'replication/core/operations/operation.ts',
+        find: 'body.subarray(BANK_LENGTH)',
+        replace: 'body',
+      },
     ],
     campaign: 'replication',
     settings: { reconfigures: true, submissions: 25 },
@@ -301,7 +307,11 @@ export const logReconfiguration = [
     fault: 'does not fetch the state of the final checkpoint',
     guarantee: 'termination: a new member waits for a later checkpoint',
     edits: [
-      { file: 'replication/log/replica.ts', find: 'this.#transfer.begin(base, []);', replace: 'void base;' },
+      {
+        file: 'replication/core/log/replica.ts',
+        find: 'this.#transfer.begin(base, []);',
+        replace: 'void base;',
+      },
     ],
     campaign: 'replication',
     settings: { reconfigures: true, interval: 100 },

@@ -28,7 +28,7 @@ export const matching = [
     guarantee: 'binding: a bank changes its rows after it has seen the seed',
     edits: [
       {
-        file: 'matching/exchange/row-exchange.ts',
+        file: 'matching/core/exchange/row-exchange.ts',
         find: "this.#areTheirs(rows.sort(compareRows)) ? rows : fail('wrong-rows')",
         replace: 'rows.sort(compareRows)',
       },
@@ -43,7 +43,7 @@ export const matching = [
     guarantee: 'limits: a counterparty causes unbounded work',
     edits: [
       {
-        file: 'matching/pair/session.ts',
+        file: 'matching/core/pair/session.ts',
         find: "if (this.#exceedsLimits(offer.commitment)) return 'PAIR_OFFER_TOO_LARGE';",
         replace: '',
       },
@@ -56,7 +56,7 @@ export const matching = [
     name: 'matching-resend-unlimited',
     fault: 'answers every request to send its messages again',
     guarantee: 'amplification: a small request costs a large answer, without bound',
-    edits: [{ file: 'matching/pair/session.ts', find: 'this.#mayResend = false;', replace: '' }],
+    edits: [{ file: 'matching/core/pair/session.ts', find: 'this.#mayResend = false;', replace: '' }],
     campaign: 'matching',
     settings: { ...CALM, adversaries: ['flood'] },
     alarm: /^amplification:/,
@@ -67,7 +67,7 @@ export const matching = [
     guarantee: 'durability: a restarted bank lacks a result that the seal confirms',
     edits: [
       {
-        file: 'matching/pair/session.ts',
+        file: 'matching/core/pair/session.ts',
         find: "this.#persist({ type: 'received', payload });",
         replace: '',
       },
@@ -97,7 +97,7 @@ export const matching = [
     guarantee: 'privacy: a third bank sees the rows of a pair',
     edits: [
       {
-        file: 'matching/period/pairs.ts',
+        file: 'matching/core/period/pairs.ts',
         find: "else this.effects.send(peer, { type: 'pair', body });",
         replace:
           "else for (const to of [peer, (peer + 1) % this.options.manifest.size]) if (to !== this.options.index) this.effects.send(to, { type: 'pair', body: to === peer ? body : Uint8Array.of(255, ...body) });",
@@ -111,7 +111,7 @@ export const matching = [
     name: 'matching-matched-rows-stay-open',
     fault: 'offers reconciled rows again',
     guarantee: 'once: a row is matched twice',
-    edits: [{ file: 'matching/open-items.ts', find: 'this.#open.delete(row.id);', replace: '' }],
+    edits: [{ file: 'matching/core/open-items.ts', find: 'this.#open.delete(row.id);', replace: '' }],
     campaign: 'matching',
     settings: { ...CALM, periods: 2 },
     alarm: /^once:/,
@@ -122,7 +122,7 @@ export const matching = [
     guarantee: 'once: a match is reversed twice',
     edits: [
       {
-        file: 'matching/open-items.ts',
+        file: 'matching/core/open-items.ts',
         find: "(action.type === 'match' || this.#takeManualMatch(reversible, counterparty, action))",
         replace: 'true',
       },
@@ -137,7 +137,7 @@ export const matching = [
     guarantee: 'confirmation: a result has effect at only one of its banks',
     edits: [
       {
-        file: 'matching/period/statement.ts',
+        file: 'matching/core/period/statement.ts',
         find: '&& (statements[b]?.pairs.includes(a) ?? false)',
         replace: '',
       },
@@ -152,7 +152,7 @@ export const matching = [
     guarantee: 'agreement: only one of two parties counts a result',
     edits: [
       {
-        file: 'matching/period/period.ts',
+        file: 'matching/core/period/period.ts',
         find: '!result && !isInDoubt && this.#isDue',
         replace: '!result && this.#isDue',
       },
@@ -167,7 +167,7 @@ export const matching = [
     guarantee: 'start: Byzantine banks start a period',
     edits: [
       {
-        file: 'matching/period/clock.ts',
+        file: 'matching/core/period/clock.ts',
         find: 'countVotes(all) > 2 * faults',
         replace: 'countVotes(all) > 0',
       },
@@ -180,7 +180,9 @@ export const matching = [
     name: 'matching-clock-of-one',
     fault: 'adopts the time that one bank claims',
     guarantee: 'liveness: a Byzantine bank brings the cut-off of honest pairs forward',
-    edits: [{ file: 'matching/period/clock.ts', find: 'descending[faults]!', replace: 'descending[0]!' }],
+    edits: [
+      { file: 'matching/core/period/clock.ts', find: 'descending[faults]!', replace: 'descending[0]!' },
+    ],
     campaign: 'matching',
     settings: { ...CALM, adversaries: ['block-close'] },
     alarm: /^liveness:/,
@@ -190,7 +192,11 @@ export const matching = [
     fault: 'closes a period on the word of one bank',
     guarantee: 'liveness: the period closes without honest statements',
     edits: [
-      { file: 'matching/period/state.ts', find: 'closers.length >= quorum', replace: 'closers.length >= 1' },
+      {
+        file: 'matching/core/period/state.ts',
+        find: 'closers.length >= quorum',
+        replace: 'closers.length >= 1',
+      },
     ],
     campaign: 'matching',
     settings: { ...CALM, adversaries: ['block-close'] },
@@ -200,7 +206,7 @@ export const matching = [
     name: 'matching-relayed-unsigned',
     fault: 'counts a relayed statement without its signature',
     guarantee: 'liveness: a statement that is forged in its name stops an honest bank',
-    edits: [{ file: 'matching/period/machine.ts', find: '&& isSigned(head.period, each)', replace: '' }],
+    edits: [{ file: 'matching/core/period/machine.ts', find: '&& isSigned(head.period, each)', replace: '' }],
     campaign: 'matching',
     settings: { ...CALM, adversaries: ['block-close'] },
     alarm: /^error: .*its records do not/,
@@ -210,7 +216,7 @@ export const matching = [
     fault: 'does not send its statement to all when the log lacks it',
     guarantee: 'liveness: a censoring leader spoils honest pairs',
     edits: [
-      { file: 'matching/period/period.ts', find: 'this.sealer?.relay(this.#statement);', replace: ';' },
+      { file: 'matching/core/period/period.ts', find: 'this.sealer?.relay(this.#statement);', replace: ';' },
     ],
     campaign: 'matching',
     settings: { ...CALM, censored: true },
@@ -222,7 +228,7 @@ export const matching = [
     guarantee: 'seal: honest banks end with a seal that does not verify',
     edits: [
       {
-        file: 'matching/period/machine.ts',
+        file: 'matching/core/period/machine.ts',
         find: 'if (isCertified(manifest, suite.bls, sealed))',
         replace: 'if (sealed)',
       },
@@ -235,7 +241,9 @@ export const matching = [
     name: 'matching-inbox-without-window',
     fault: 'keeps a numbered message however far ahead it is',
     guarantee: 'memory: a counterparty exhausts it',
-    edits: [{ file: 'matching/pair/session.ts', find: 'index >= this.#next + WINDOW', replace: 'false' }],
+    edits: [
+      { file: 'matching/core/pair/session.ts', find: 'index >= this.#next + WINDOW', replace: 'false' },
+    ],
     campaign: 'pairs',
     attack: 'a pair keeps the next three',
     alarm: /^memory:/,

@@ -87,7 +87,7 @@ export const oprfEpoch = [
     guarantee: 'privacy and integrity under the `private` profile',
     edits: [
       {
-        file: 'protocol/dispersal/slice-payload.ts',
+        file: 'protocol/slices/slice-payload.ts',
         find: 'withoutOprfElements(manifest, record)',
         replace: 'record',
       },
@@ -100,9 +100,7 @@ export const oprfEpoch = [
     name: 'oprf-epoch-no-room',
     fault: 'limits payloads as if they had no OPRF elements',
     guarantee: 'privacy and integrity under the `private` profile',
-    edits: [
-      { file: 'protocol/dispersal/slice-payload.ts', find: '+ oprfElementBytes({ oprf })', replace: '' },
-    ],
+    edits: [{ file: 'protocol/slices/slice-payload.ts', find: '+ oprfElementBytes({ oprf })', replace: '' }],
     campaign: 'oprf-epoch',
     attack: 'payloads with other OPRF elements, or none',
     alarm: /^oprf-epoch:/,

@@ -263,7 +263,7 @@ export const oprfNode = [
     guarantee: 'one Byzantine bank starves the others',
     edits: [
       {
-        file: 'protocol/wire/round-robin-queue.ts',
+        file: 'consortium/machine/round-robin-queue.ts',
         find: 'this.#queues.delete(bank);',
         replace: 'if (length === 1) this.#queues.delete(bank);',
       },

@@ -263,7 +263,7 @@ export const oprfSim = [
     name: 'oprf-sim-threshold-of-f',
     fault: 'lets f + 1 shares evaluate the OPRF',
     guarantee: 'the bound on guesses',
-    edits: [{ file: 'protocol/oprf/terms.ts', find: '2 * faults + 1', replace: 'faults + 1' }],
+    edits: [{ file: 'consortium/manifest/oprf-terms.ts', find: '2 * faults + 1', replace: 'faults + 1' }],
     campaign: 'epochs',
     settings: { ...BASE, records: 4 },
     alarm: /^guessing: .*2f shares/,
@@ -272,7 +272,7 @@ export const oprfSim = [
     name: 'oprf-sim-key-kept',
     fault: 'keeps the key when a bank leaves',
     guarantee: 'the bound on guesses',
-    edits: [{ file: 'protocol/oprf/dkg/resharing-rules.ts', find: 'if (gone)', replace: 'if (false)' }],
+    edits: [{ file: 'consortium/dkg/resharing-rules.ts', find: 'if (gone)', replace: 'if (false)' }],
     campaign: 'epochs',
     settings: {
       ...BASE,

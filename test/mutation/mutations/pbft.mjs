@@ -12,7 +12,7 @@ export const pbft = [
     guarantee: 'total order: two quorums share only a Byzantine replica',
     edits: [
       {
-        file: 'replication/pbft/statements.ts',
+        file: 'replication/core/pbft/statements.ts',
         find: 'quorum(replicas, this.faults);',
         replace: 'quorum(replicas, this.faults) - 1;',
       },
@@ -27,7 +27,7 @@ export const pbft = [
     guarantee: 'total order: one Byzantine replica is a quorum',
     edits: [
       {
-        file: 'replication/pbft/statements.ts',
+        file: 'replication/core/pbft/statements.ts',
         find: 'replica < (signers[i + 1]',
         replace: 'replica <= (signers[i + 1]',
       },
@@ -40,7 +40,9 @@ export const pbft = [
     name: 'pbft-vote-unverified',
     fault: 'does not verify the signature of a vote',
     guarantee: 'total order: one Byzantine replica votes for all',
-    edits: [{ file: 'replication/pbft/context.ts', find: 'this.committee.isSigned(vote)', replace: 'true' }],
+    edits: [
+      { file: 'replication/core/pbft/context.ts', find: 'this.committee.isSigned(vote)', replace: 'true' },
+    ],
     campaign: 'replication',
     settings: { engine: 'pbft', replicas: 4, adversaries: ['false-commit'] },
     alarm: /^order:/,
@@ -51,7 +53,7 @@ export const pbft = [
     guarantee: 'total order: the next view does not learn of an executed request',
     edits: [
       {
-        file: 'replication/pbft/ordering.ts',
+        file: 'replication/core/pbft/ordering.ts',
         find: 'tally.decision ??= committee.certify(vote, tally.commit);',
         replace: 'tally.decision ??= wal.slots.get(index).prepared.statement;',
       },
@@ -75,7 +77,7 @@ export const pbft = [
     guarantee: 'an honest primary assigns one index twice',
     edits: [
       {
-        file: 'replication/pbft/wal.ts',
+        file: 'replication/core/pbft/wal.ts',
         find: 'this.#apply(record!); }',
         replace: 'this.#apply(record!); } for (const slot of this.slots.values()) delete slot.accepted;',
       },
@@ -99,7 +101,7 @@ export const pbft = [
     guarantee: 'total order: no view change shows what was committed',
     edits: [
       {
-        file: 'replication/pbft/wal.ts',
+        file: 'replication/core/pbft/wal.ts',
         find: 'this.#apply(record!); }',
         replace: 'this.#apply(record!); } for (const slot of this.slots.values()) delete slot.prepared;',
       },
@@ -125,7 +127,7 @@ export const pbft = [
     guarantee: 'it votes in a view after sending its view change',
     edits: [
       {
-        file: 'replication/pbft/wal.ts',
+        file: 'replication/core/pbft/wal.ts',
         find: 'this.persist(encode(',
         replace: "if (record.type !== 'left') this.persist(encode(",
       },
@@ -149,7 +151,7 @@ export const pbft = [
     guarantee: 'total order: a committed index is assigned again',
     edits: [
       {
-        file: 'replication/pbft/view-change.ts',
+        file: 'replication/core/pbft/view-change.ts',
         find: 'highestCertificates(certificates, wal.stable)',
         replace: '[]',
       },
@@ -172,7 +174,11 @@ export const pbft = [
     fault: 'accepts a new view that omits what its own view changes report',
     guarantee: 'total order: a primary drops what was committed',
     edits: [
-      { file: 'replication/pbft/new-view.ts', find: "return 'prepared-left-out';", replace: 'continue;' },
+      {
+        file: 'replication/core/pbft/new-view.ts',
+        find: "return 'prepared-left-out';",
+        replace: 'continue;',
+      },
     ],
     campaign: 'replication',
     settings: {
@@ -193,7 +199,7 @@ export const pbft = [
     guarantee: 'total order: a primary reports for all that nothing was prepared',
     edits: [
       {
-        file: 'replication/pbft/new-view.ts',
+        file: 'replication/core/pbft/new-view.ts',
         find: 'verifyClaims(claims, view, committee, window))',
         replace: 'true)',
       },
@@ -217,7 +223,7 @@ export const pbft = [
     guarantee: 'total order: a primary replaces what was committed',
     edits: [
       {
-        file: 'replication/pbft/new-view.ts',
+        file: 'replication/core/pbft/new-view.ts',
         find: "committee.verifyCertificate(each, 'prepare')",
         replace: 'true',
       },
@@ -239,7 +245,9 @@ export const pbft = [
     name: 'pbft-no-null-requests',
     fault: 'leaves the gaps before a prepared index open in a new view',
     guarantee: 'termination: nothing after a gap is executed',
-    edits: [{ file: 'replication/pbft/new-view.ts', find: 'digests.set(index, nothing);', replace: ';' }],
+    edits: [
+      { file: 'replication/core/pbft/new-view.ts', find: 'digests.set(index, nothing);', replace: ';' },
+    ],
     campaign: 'replication',
     settings: { engine: 'pbft', replicas: 4, adversaries: ['exhauster'] },
     alarm: /^termination:/,
@@ -250,7 +258,7 @@ export const pbft = [
     guarantee: 'termination: it waits for a state that never existed',
     edits: [
       {
-        file: 'replication/pbft/checkpoints.ts',
+        file: 'replication/core/pbft/checkpoints.ts',
         find: "context.committee.verifyCertificate(certificate, 'checkpoint')",
         replace: 'true',
       },
@@ -263,7 +271,9 @@ export const pbft = [
     name: 'pbft-payload-unchecked',
     fault: 'prepares whatever the primary proposes',
     guarantee: 'validity: something is executed in the name of another bank',
-    edits: [{ file: 'replication/pbft/ordering.ts', find: '!options.accept(payload)', replace: 'false' }],
+    edits: [
+      { file: 'replication/core/pbft/ordering.ts', find: '!options.accept(payload)', replace: 'false' },
+    ],
     campaign: 'replication',
     settings: { engine: 'pbft', replicas: 4, adversaries: ['impostor'] },
     alarm: /^validity:/,
@@ -274,7 +284,7 @@ export const pbft = [
     guarantee: 'termination: a primary censors one bank',
     edits: [
       {
-        file: 'replication/pbft/pbft.ts',
+        file: 'replication/core/pbft/pbft.ts',
         find: "isBackup && this.#oldestOperation ? 'request' : null",
         replace: 'null',
       },
@@ -289,7 +299,7 @@ export const pbft = [
     guarantee: 'termination: a replica that missed the last commits never executes',
     edits: [
       {
-        file: 'replication/pbft/retransmission.ts',
+        file: 'replication/core/pbft/retransmission.ts',
         find: 'if (other.stalled) this',
         replace: 'if (false) this',
       },
@@ -302,7 +312,7 @@ export const pbft = [
     name: 'pbft-proof-across-indexes',
     fault: 'treats votes for two indexes as an equivocation',
     guarantee: 'an honest replica is proven faulty',
-    edits: [{ file: 'replication/pbft/statements.ts', find: '&& a.index === b.index;', replace: ';' }],
+    edits: [{ file: 'replication/core/pbft/statements.ts', find: '&& a.index === b.index;', replace: ';' }],
     campaign: 'replication',
     settings: { engine: 'pbft', replicas: 4, adversaries: ['slanderer'] },
     alarm: /^accusation:/,

@@ -27,7 +27,7 @@ export const privacy = [
     guarantee: "privacy: a leader that starts a view twice obtains one bank's records",
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
         replace: 'faults + 1',
       },
@@ -42,7 +42,7 @@ export const privacy = [
     guarantee: "privacy: a bank that lists another's keys has their records opened",
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
         replace: 'faults + 1',
       },
@@ -57,7 +57,7 @@ export const privacy = [
     guarantee: 'privacy: trades between two banks reach the others, although all banks are honest',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
         replace: 'faults + 1',
       },
@@ -72,7 +72,7 @@ export const privacy = [
     guarantee: 'privacy: f Byzantine banks have the records of f honest ones opened',
     edits: [
       {
-        file: 'protocol/proposal/draft.ts',
+        file: 'protocol/draft/draft.ts',
         find: "profile === 'private' ? 2 * faults + 1 : faults + 1",
         replace: '2 * faults',
       },
@@ -107,7 +107,7 @@ export const privacy = [
       'privacy: totals can be differenced, a bank isolated and the sum chosen, although nobody asked for totals',
     edits: [
       {
-        file: 'protocol/config/parameters.ts',
+        file: 'consortium/manifest/parameters.ts',
         find: "profile === 'private' ? 'none'",
         replace: "profile === 'private' ? 'aggregate'",
       },

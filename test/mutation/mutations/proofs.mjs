@@ -96,7 +96,7 @@ export const proofs = [
     name: 'no-time-for-proofs',
     fault: 'gives dealers no extra time for proofs',
     guarantee: 'inclusion: honest dealers are late',
-    edits: [{ file: 'protocol/consensus/pacemaker.ts', find: 'proofs?.provingTime ?? 0', replace: '0' }],
+    edits: [{ file: 'consortium/consensus/pacemaker.ts', find: 'proofs?.provingTime ?? 0', replace: '0' }],
     campaign: 'epochs',
     settings: BASE,
     alarm: /^proofs: .*honest .* is unproven/,
@@ -107,7 +107,7 @@ export const proofs = [
     guarantee: 'termination in time: a silent leader costs three times `provingTime`',
     edits: [
       {
-        file: 'protocol/consensus/pacemaker.ts',
+        file: 'consortium/consensus/pacemaker.ts',
         find: '{ faults, parameters }: Manifest): Pace { return { faults, delta: parameters.delta };',
         replace: `{ faults, parameters, proofs }: Manifest): Pace {
   return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };`,

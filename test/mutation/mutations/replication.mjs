@@ -12,7 +12,7 @@ export const replication = [
     guarantee: 'total order: two leaders in one term',
     edits: [
       {
-        file: 'replication/raft/wal.ts',
+        file: 'replication/core/raft/wal.ts',
         find: 'this.persist(encode(recordCodec, record),',
         replace: "if (record.type !== 'hard-state') this.persist(encode(recordCodec, record),",
       },
@@ -27,7 +27,7 @@ export const replication = [
     guarantee: 'an acknowledged operation is lost',
     edits: [
       {
-        file: 'replication/raft/wal.ts',
+        file: 'replication/core/raft/wal.ts',
         find: 'this.persist(encode(recordCodec, record),',
         replace: "if (record.type !== 'entries') this.persist(encode(recordCodec, record),",
       },
@@ -42,7 +42,7 @@ export const replication = [
     guarantee: 'total order: a majority without the entry elects a leader',
     edits: [
       {
-        file: 'replication/raft/leader.ts',
+        file: 'replication/core/raft/leader.ts',
         find: '[Math.floor(replicas / 2)]!',
         replace: '[Math.floor(replicas / 2) - 1 || 0]!',
       },
@@ -57,12 +57,12 @@ export const replication = [
     guarantee: 'total order: two leaders in one term',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'votes > half && this.#role ===',
         replace: 'votes >= half && this.#role ===',
       },
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'else if (votes > half) this.#becomeLeader();',
         replace: 'else if (votes >= half) this.#becomeLeader();',
       },
@@ -77,7 +77,7 @@ export const replication = [
     guarantee: 'total order: two leaders in one term',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'const granted = free && upToDate &&',
         replace: 'const granted = upToDate &&',
       },
@@ -92,7 +92,7 @@ export const replication = [
     guarantee: 'total order: a leader without a committed entry replaces it',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'const granted = free && upToDate &&',
         replace: 'const granted = free &&',
       },
@@ -107,7 +107,7 @@ export const replication = [
     guarantee: 'total order: diverging logs are treated as equal',
     edits: [
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'if (!log.has(previous))',
         replace: 'if (log.term(previous.index) === null)',
       },
@@ -130,9 +130,9 @@ export const replication = [
     fault: 'truncates its log after the previous entry, even if the message repeats a prefix of it',
     guarantee: 'durability: a late message removes entries that were acknowledged',
     edits: [
-      { file: 'replication/raft/raft.ts', find: 'if (conflict >= 0) wal', replace: 'wal' },
+      { file: 'replication/core/raft/raft.ts', find: 'if (conflict >= 0) wal', replace: 'wal' },
       {
-        file: 'replication/raft/raft.ts',
+        file: 'replication/core/raft/raft.ts',
         find: 'previous.index + conflict, entries.slice(conflict)',
         replace: 'previous.index, entries',
       },
@@ -158,7 +158,7 @@ export const replication = [
     guarantee: 'an acknowledged operation is lost with the leader',
     edits: [
       {
-        file: 'replication/raft/leader.ts',
+        file: 'replication/core/raft/leader.ts',
         find: '.map(({ counted }) => counted)]',
         replace: '.map(({ next }) => next - 1)]',
       },
@@ -171,7 +171,9 @@ export const replication = [
     name: 'raft-vote-compacted-away',
     fault: 'leaves its term and vote out of the log when it is compacted',
     guarantee: 'total order: two leaders in one term',
-    edits: [{ file: 'replication/raft/wal.ts', find: "[{ type: 'hard-state', term, vote },", replace: '[' }],
+    edits: [
+      { file: 'replication/core/raft/wal.ts', find: "[{ type: 'hard-state', term, vote },", replace: '[' },
+    ],
     campaign: 'replication',
     settings: {
       replicas: 3,
@@ -190,7 +192,7 @@ export const replication = [
     guarantee: 'total order: an entry of another leader is executed',
     edits: [
       {
-        file: 'replication/raft/leader.ts',
+        file: 'replication/core/raft/leader.ts',
         find: 'match.term === 0 ? 0 : Math.min(index, committed)',
         replace: 'committed',
       },
@@ -204,7 +206,7 @@ export const replication = [
     fault: 'executes every ordered batch, including one that it has already executed',
     guarantee: 'exactly once: an operation that a client resends is executed again',
     edits: [
-      { file: 'replication/operations/bank-records.ts', find: 'if (known) return known;', replace: '' },
+      { file: 'replication/core/operations/bank-records.ts', find: 'if (known) return known;', replace: '' },
     ],
     campaign: 'replication',
     settings: {},
@@ -216,7 +218,7 @@ export const replication = [
     guarantee: 'rollback: a failed batch leaves changes behind',
     edits: [
       {
-        file: 'replication/operations/outcome.ts',
+        file: 'replication/core/operations/outcome.ts',
         find: "transaction.end(outcomes.every(({ type }) => type === 'done'));",
         replace: 'transaction.end(true);',
       },
@@ -231,7 +233,7 @@ export const replication = [
     guarantee: 'exactly once: an operation whose answer was lost is executed twice',
     edits: [
       {
-        file: 'replication/client/client.ts',
+        file: 'replication/core/client/client.ts',
         find: 'if (reason !== null) this.#withdraw(batch, reason);',
         replace: `this.#close(batch.signed.batch.number);
     return this.#sign(this.#highest + 1, batch);`,
@@ -247,7 +249,7 @@ export const replication = [
     guarantee: 'state transfer: a returning replica continues from a state that never existed',
     edits: [
       {
-        file: 'replication/state/snapshot.ts',
+        file: 'replication/core/state/snapshot.ts',
         find: 'if (equalBytes(own.digest!, link.digest!)) {',
         replace: 'if (equalBytes(own.digest!, own.digest!)) {',
       },
@@ -262,7 +264,7 @@ export const replication = [
     guarantee: 'state transfer: no replica can send a state to a returning one',
     edits: [
       {
-        file: 'replication/operations/executor.ts',
+        file: 'replication/core/operations/executor.ts',
         find: "names('garbage/', garbageName(index + 1)",
         replace: "names('garbage/', garbageName(index + 1000)",
       },

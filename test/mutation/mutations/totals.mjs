@@ -11,7 +11,7 @@ export const totals = [
     fault: 'adds up the statistics of a quorum, however small it is',
     guarantee:
       'confidentiality: a bank and a Byzantine bank subtract their own figures and learn those of a third',
-    edits: [{ file: 'protocol/proposal/draft.ts', find: 'Math.max(quorum, faults + 3)', replace: 'quorum' }],
+    edits: [{ file: 'protocol/draft/draft.ts', find: 'Math.max(quorum, faults + 3)', replace: 'quorum' }],
     campaign: 'epochs',
     settings: { statistics: 'aggregate', records: 8, disputed: 0, strategies: ['silent'] },
     alarm: /^confidentiality: .*totals over/,

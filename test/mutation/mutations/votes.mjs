@@ -12,7 +12,7 @@ export const votes = [
     guarantee: 'agreement: two such sets need share no honest bank',
     edits: [
       {
-        file: 'protocol/consensus/voting.ts',
+        file: 'consortium/consensus/voting.ts',
         find: 'electorate?.length ?? quorum',
         replace: 'electorate?.length ?? quorum - 1',
       },
@@ -25,7 +25,7 @@ export const votes = [
     name: 'electorate-below-quorum',
     fault: 'builds a certificate from attestations whose electorate is not a quorum',
     guarantee: 'termination: one Byzantine bank locks banks on a value that nobody proposed',
-    edits: [{ file: 'protocol/consensus/voting.ts', find: '|| electorate.length < quorum', replace: '' }],
+    edits: [{ file: 'consortium/consensus/voting.ts', find: '|| electorate.length < quorum', replace: '' }],
     campaign: 'epochs',
     settings: { votes: 'all', strategies: ['lone-elector'], farLinks: true },
     alarm: /^termination:/,
@@ -36,7 +36,7 @@ export const votes = [
     guarantee: 'bytes: each copy from a Byzantine bank is answered n times',
     edits: [
       {
-        file: 'protocol/consensus/voting.ts',
+        file: 'consortium/consensus/voting.ts',
         find: 'if (this.#cast.has(roundKey(vote))) return;',
         replace: '',
       },
@@ -61,7 +61,7 @@ export const votes = [
     guarantee: 'integrity: every honest signer is accused',
     edits: [
       {
-        file: 'protocol/evidence/equivocation-detector.ts',
+        file: 'consortium/signing/equivocation-detector.ts',
         find: 'if (!this.rules.conflict(aggregate, signed)) return null;',
         replace: '',
       },

@@ -1,13 +1,13 @@
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
+import { compareSlots } from '../../../src/consortium/signing/slot.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { commitmentIn } from '../../../src/protocol/draft/decoded-draft.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
+import { newViewStatement } from '../../../src/protocol/draft/new-view.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import type { SignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { commitmentIn } from '../../../src/protocol/proposal/decoded-draft.js';
-import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
-import { compareSlots } from '../../../src/protocol/signing/slot.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';

@@ -1,4 +1,4 @@
-import { leaderOf } from '../../../src/protocol/config/chain.js';
+import { leaderOf } from '../../../src/consortium/manifest/chain.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks, remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';

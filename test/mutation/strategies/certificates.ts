@@ -1,5 +1,5 @@
+import { ballotStatement, timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';

@@ -1,5 +1,5 @@
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Returns strategies that commit to other data than the bank has. */

@@ -1,7 +1,7 @@
 import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
-import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
-import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
+import { AttestationTally } from '../../../src/protocol/draft/attestations.js';
+import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/draft/draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { hashSymbols } from '../../../src/protocol/wire/statements.js';
 import {

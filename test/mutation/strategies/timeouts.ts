@@ -1,5 +1,5 @@
-import { leaderOf } from '../../../src/protocol/config/chain.js';
-import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
+import { leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { type AdversarialSend, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 

@@ -1,4 +1,4 @@
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 
 /** Returns strategies against votes that are sent to all banks. */

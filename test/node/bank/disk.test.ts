@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
 import { bankFiles } from '../../report/files/bank-files.js';
 import { BANKS, founded, freeAddresses, KEYS, suite, until } from '../service/world.js';

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { readListFile, StoredResults } from '../../../src/node/reconciliation/stored-result.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { verifyReceipt } from '../../../src/verify.js';
 import { BANKS, freeAddresses, KEYS, suite, until } from '../service/world.js';
 import { CHANGE_RECORD, damageBases } from '../storage/damage-bases.js';

@@ -10,7 +10,7 @@ import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { partition } from '../../../src/index.js';
 import { PageFile, StorageFault } from '../../../src/node/datasets/page-file.js';
 import { loadDataset, readDataset } from '../../../src/node/datasets/read-dataset.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
+import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
 import type { ReadTable } from '../../../src/sources/table/table-loader.js';

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { ExportReader } from '../../../src/node/feeds/export-reader.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { definition, recordsOf, schema, sealed } from './tables.js';
 

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
@@ -12,7 +13,6 @@ import type { FeedChange } from '../../../src/node/feeds/feed.js';
 import { PostgresFeed } from '../../../src/node/feeds/postgres/postgres-feed.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { type ExportSettings, locateExport } from '../../../src/node/service/data-source.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { openSource } from '../../../src/sources/open.js';
 import { readSource } from '../../../src/sources/source.js';
 import { Folder } from '../../cli/folder.js';

@@ -4,7 +4,7 @@ import type { BankHandle } from '../../../src/node/bank/types.js';
 import type { LedgerAction } from '../../../src/node/ledger/contract.js';
 import { publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
-import { MatchingWorld, schema } from '../matching/world.js';
+import { MatchingWorld, schema } from '../../matching/node/world.js';
 import { KEYS, suite, until } from '../service/world.js';
 
 const BOOKS = {

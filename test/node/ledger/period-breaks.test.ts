@@ -2,12 +2,12 @@ import { readdirSync, rmSync } from 'node:fs';
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { define } from '../../../src/cli/commands/breaks.js';
-import type { PairOutcome } from '../../../src/matching/types.js';
+import type { PairOutcome } from '../../../src/matching/core/types.js';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { periodLedgerFiles } from '../../../src/node/ledger/period-breaks.js';
 import { breakDialog, ledgerSection } from '../../../src/node/operator/breaks-panel.js';
-import { PAYEE } from '../../matching/open-items-fixture.js';
+import { PAYEE } from '../../matching/core/open-items-fixture.js';
 import { atNorth, atSouth, type Desk, twoDesks } from './matching-fixture.js';
 
 const BATCH = ['BATCH', 'INV-1', 'INV-2'];

@@ -8,7 +8,7 @@ import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { replicationRoutes } from '../../../src/node/replication/replication-api.js';
+import { replicationRoutes } from '../../../src/replication/node/replication-api.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
 const NativeResponse = globalThis.Response;

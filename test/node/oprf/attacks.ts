@@ -8,14 +8,14 @@ import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { Node } from '../../../src/node/host/node.js';
+import { Node } from '../../../src/node/epochs/node.js';
 import { OPRF_INBOX_LIMITS } from '../../../src/node/oprf/context.js';
 import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
-import { systemError } from '../storage/disk.js';
 import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {

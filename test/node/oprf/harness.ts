@@ -1,17 +1,17 @@
 import { setImmediate } from 'node:timers/promises';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { ProcessIdentity } from '../../../src/host/storage/processes.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
 import type { OprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
-import type { ProcessIdentity } from '../../../src/node/storage/processes.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { Disk } from '../storage/disk.js';
+import { Disk } from '../../host/storage/disk.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());
 const ids = ['a', 'b', 'c', 'd'];

@@ -1,12 +1,12 @@
 import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
-import { ReplicationJob } from '../../../src/node/replication/job.js';
 import { nextConfiguration } from '../../../src/node/service/reconfiguration.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { ReplicationJob } from '../../../src/replication/node/job.js';
 import { COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, founded, KEYS, newKeys, suite, World } from './world.js';
 

@@ -1,7 +1,7 @@
 import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { build, concordat } from '../../cli/built.js';
 import { NodeProcesses, Submitters } from './node-processes.js';
 import { BANKS, founded, KEYS, newKeys, until } from './world.js';

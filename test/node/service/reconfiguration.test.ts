@@ -1,8 +1,8 @@
 import { afterAll, expect, it, vi } from 'vitest';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { tlsTransport } from '../../../src/host/transport/tls.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { openForwarding } from '../../../src/node/service/reconfiguration.js';
-import { tlsTransport } from '../../../src/node/transport/tls.js';
 import { Folder } from '../../cli/folder.js';
 import { KEYS, MANIFEST, until } from './world.js';
 

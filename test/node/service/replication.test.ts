@@ -1,20 +1,20 @@
 import { chmodSync, rmSync, truncateSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
+import * as sqlite from '../../../src/host/storage/sqlite.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
-import { ReplicationJob } from '../../../src/node/replication/job.js';
-import { MAX_BODY_BYTES } from '../../../src/node/replication/replication-api.js';
 import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
-import { SqliteStore } from '../../../src/node/sqlite/sqlite-store.js';
-import * as sqlite from '../../../src/node/storage/sqlite.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { verifyDecision } from '../../../src/replication/decisions/document.js';
-import { BATCH_WINDOW } from '../../../src/replication/operations/operation.js';
+import { verifyDecision } from '../../../src/replication/core/decisions/document.js';
+import { BATCH_WINDOW } from '../../../src/replication/core/operations/operation.js';
+import { ReplicationJob } from '../../../src/replication/node/job.js';
+import { MAX_BODY_BYTES } from '../../../src/replication/node/replication-api.js';
+import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
 import { Api, type ApiResponse, COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, founded, KEYS, MANIFEST, newKeys, until, World } from './world.js';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { encode, u53 } from '../../../src/crypto/encoding/encoding.js';
-import { decodeFrame } from '../../../src/node/host/channels.js';
+import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { RootSignatureCollector } from '../../../src/node/reconciliation/root-signature-collector.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';

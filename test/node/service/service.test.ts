@@ -13,7 +13,9 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import * as logger from '../../../src/cli/node-logger.js';
 import { run } from '../../../src/cli/program.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
@@ -22,8 +24,6 @@ import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { nextConfiguration, storeForwarded } from '../../../src/node/service/reconfiguration.js';
 import { NodeService } from '../../../src/node/service/service.js';
-import { nodeFileSystem } from '../../../src/node/storage/file-system.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { concordat } from '../../cli/built.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import {

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { MANIFEST, suite } from './world.js';
 
 it('a bank that cannot get its base logs the remedy and the stall, and is not ready for both reasons', async () => {

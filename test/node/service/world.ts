@@ -1,6 +1,19 @@
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { pino } from 'pino';
 import { vi } from 'vitest';
+import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  setupKeys,
+  signManifest,
+} from '../../../src/consortium/setup/setup.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
@@ -15,22 +28,10 @@ import { openResultFolder } from '../../../src/node/reconciliation/stored-result
 import { formatProblem } from '../../../src/node/service/config.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import {
-  assembleManifest,
-  buildManifestBody,
-  proposeManifest,
-  revealShare,
-  setupKeys,
-  signManifest,
-} from '../../../src/protocol/config/setup.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { manifestDocument, readManifest, readSeal } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
-import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
+import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { reconciledCsv } from '../../../src/report/files/table-csv.js';
+import { outcomeFiles } from '../../../src/report/outcome-files.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { fingerprintOf, successorTerms } from '../../../src/node/setup/membership.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { KEYS, MANIFEST, newKeys } from '../service/world.js';
 
 /** Returns the test manifest with other members in its body. The terms depend on nothing that is signed. */

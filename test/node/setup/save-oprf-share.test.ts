@@ -1,10 +1,10 @@
 import { chmodSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { createKeystore, deriveSecrets, generateMnemonic } from '../../../src/crypto/public/keys.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import { saveOprfShare } from '../../../src/node/setup/save-oprf-share.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { ManifestSetup } from '../../../src/protocol/tasks/manifest-setup.js';
 import { build } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';

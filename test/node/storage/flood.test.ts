@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
-import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
-import { Node } from '../../../src/node/host/node.js';
-import type { FileSystem } from '../../../src/node/storage/file-system.js';
+import type { FileSystem } from '../../../src/host/storage/file-system.js';
+import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import { Node } from '../../../src/node/epochs/node.js';
 import { BankStore } from '../../../src/node/storage/store.js';
-import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
+import { Disk } from '../../host/storage/disk.js';
 import { consortium, type Fixture, Net, type Packet } from '../../protocol/fixtures/network.js';
-import { Disk } from './disk.js';
 
 let fixture: Fixture;
 let sealed: SealedOutput;

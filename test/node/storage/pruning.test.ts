@@ -1,9 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
 import { verifyStore } from '../../../src/node/storage/verify-store.js';
+import { Disk, systemError } from '../../host/storage/disk.js';
 import { consortium, type Fixture, sampleDataset } from '../../protocol/fixtures/network.js';
 import { Cluster } from '../cluster.js';
-import { Disk, systemError } from './disk.js';
 
 const disks = [0, 1, 2, 3].map(() => new Disk());
 let fixture: Fixture;

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
-import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
 import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { Disk, systemError } from '../../host/storage/disk.js';
 import { consortium, type Fixture, Net } from '../../protocol/fixtures/network.js';
-import { Disk, systemError } from './disk.js';
 
 let fixture: Fixture;
 /** A sealed epoch; its number, in the store, is what a test says. */

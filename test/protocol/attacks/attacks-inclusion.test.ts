@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { acknowledgementStatement } from '../../../src/protocol/proposal/attestations.js';
-import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
+import { lastSlotIndex } from '../../../src/consortium/signing/slot.js';
+import { acknowledgementStatement } from '../../../src/protocol/draft/attestations.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

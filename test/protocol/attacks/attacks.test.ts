@@ -1,17 +1,17 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
+import { slotTimeout } from '../../../src/consortium/consensus/pacemaker.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
-import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { slotTimeout } from '../../../src/protocol/consensus/pacemaker.js';
 import {
   agreedValue,
   type DraftProposal,
   draftDigest,
   proposalStatement,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { NOTHING_DEALT } from '../fixtures/holdings.js';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import type { SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import { OwnData } from '../../../src/protocol/commitment/own-data.js';
+import type { DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
 import {
   agreedUnanimously,
   agreedValue,
@@ -17,14 +17,14 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/proposal/draft.js';
-import { maxRequestSymbols, recordsIn } from '../../../src/protocol/proposal/inclusion.js';
+} from '../../../src/protocol/draft/draft.js';
 import {
   newViewStatement,
   saltVrfInput,
   seedVrfInput,
   sketchKeyOf,
-} from '../../../src/protocol/proposal/new-view.js';
+} from '../../../src/protocol/draft/new-view.js';
+import { maxRequestSymbols, recordsIn } from '../../../src/protocol/proposal/inclusion.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { consortium, type Fixture, Net, sampleDataset } from '../fixtures/network.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { type QuorumCertificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { TimeoutCollector } from '../../../src/protocol/consensus/pacemaker.js';
+import { type QuorumCertificate, timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
+import { TimeoutCollector } from '../../../src/consortium/consensus/pacemaker.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 

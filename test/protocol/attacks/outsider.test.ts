@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { concatBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { claimsRoot } from '../../../src/data/base/numbered-claims.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { claimsRoot } from '../../../src/data/sketch/numbered-claims.js';
 import {
   draftSalt,
   matchesHeader,
@@ -13,8 +13,8 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/proposal/draft.js';
-import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
+} from '../../../src/protocol/draft/draft.js';
+import { seedVrfInput, sketchKeyOf, verifyDraftProofs } from '../../../src/protocol/draft/new-view.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
+import type { SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
+import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import {
   classRule,
   commitmentsDigest,
@@ -14,8 +14,8 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/proposal/draft.js';
-import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/new-view.js';
+} from '../../../src/protocol/draft/draft.js';
+import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/draft/new-view.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
 it.each(['none', 'aggregate'] as const)(

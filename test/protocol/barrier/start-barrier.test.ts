@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
 import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
-import { scheduledTimeOf } from '../../../src/protocol/signing/run.js';
 import { runBarrier } from '../../campaign/barrier/run.js';
 import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';

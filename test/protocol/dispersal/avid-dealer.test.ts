@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
+import { STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
+import { MAX_PAYLOAD } from '../../../src/consortium/manifest/payload-size.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { SharingCommitments } from '../../../src/crypto/sharing/verifiable-sharing.js';
-import { MAX_RECORD_BYTES } from '../../../src/data/records/record.js';
 import { columnStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
-import { STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
-import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
+import { MAX_RECORD_BYTES } from '../../../src/data/schema/record.js';
+import { OwnData, type RecordOpenings } from '../../../src/protocol/commitment/own-data.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
-import { OwnData, type RecordOpenings } from '../../../src/protocol/dispersal/own-data.js';
-import { acceptSlices, dispersalShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
+import { acceptSlices, dispersalShape, openSlices } from '../../../src/protocol/slices/slice-check.js';
 import {
   claimsDigest,
   NO_CLAIMS,
   sliceCodecs,
   slicesHeaderCodec,
   slicesRoot,
-} from '../../../src/protocol/dispersal/slice-header.js';
+} from '../../../src/protocol/slices/slice-header.js';
 import {
   accepted,
   checkFragment,

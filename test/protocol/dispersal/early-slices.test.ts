@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { leaderOf } from '../../../src/consortium/manifest/chain.js';
+import { MAX_PAYLOAD } from '../../../src/consortium/manifest/payload-size.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { fragmentLength } from '../../../src/crypto/slices/erasure.js';
-import { leaderOf } from '../../../src/protocol/config/chain.js';
-import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
-import { quorum } from '../../../src/protocol/config/quorum.js';
-import { MAX_FRAGMENT, maxFragment } from '../../../src/protocol/dispersal/slice-header.js';
+import { MAX_FRAGMENT, maxFragment } from '../../../src/protocol/slices/slice-header.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { codeOf } from '../../code-of.js';

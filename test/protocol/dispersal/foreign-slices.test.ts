@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
-import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
+import type { DraftProposal } from '../../../src/protocol/draft/draft.js';
+import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

@@ -3,7 +3,7 @@ import {
   type Ballot,
   ballotStatement,
   certifiedBallot,
-} from '../../../src/protocol/consensus/certificate.js';
+} from '../../../src/consortium/consensus/certificate.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { ContraryVote } from '../../../src/protocol/evidence/format.js';
 import { consortium, Net, others, type Packet } from '../fixtures/network.js';

@@ -1,7 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { ballotStatement, timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import {
+  REPEATABLE,
+  STATEMENT_TYPES,
+  type Statement,
+  type StatementType,
+} from '../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import {
   checkEvidence,
   type StatementDetector,
@@ -14,13 +21,6 @@ import {
   evidenceName,
 } from '../../../src/protocol/evidence/format.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import {
-  REPEATABLE,
-  STATEMENT_TYPES,
-  type Statement,
-  type StatementType,
-} from '../../../src/protocol/signing/statement.js';
 import { encodeEvidence, verifyEvidence } from '../../../src/protocol/tasks/verify-evidence.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Statement } from '../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import { newViewStatement } from '../../../src/protocol/draft/new-view.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { type Evidence, evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { newViewStatement } from '../../../src/protocol/proposal/new-view.js';
-import type { Statement } from '../../../src/protocol/signing/statement.js';
 import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;

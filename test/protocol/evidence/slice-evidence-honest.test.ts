@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { type Evidence, evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
+import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
 import { accusation, KINDS, proofOf, reasonOf, zeros } from '../fixtures/slice-evidence-fixture.js';
 import {
   commitmentOf,

@@ -1,16 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
-import { acceptSlices, dispersalShape } from '../../../src/protocol/dispersal/slice-check.js';
-import {
-  NO_CLAIMS,
-  type SlicesHeader,
-  slicesStatement,
-} from '../../../src/protocol/dispersal/slice-header.js';
-import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
 import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import { type BadShares, evidenceCodec, evidenceName } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
+import { acceptSlices, dispersalShape } from '../../../src/protocol/slices/slice-check.js';
+import { NO_CLAIMS, type SlicesHeader, slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { payloadLimit } from '../../../src/protocol/slices/slice-payload.js';
 import type { Fixture } from '../fixtures/network.js';
 import {
   accusation,

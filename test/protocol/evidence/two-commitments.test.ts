@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
 

@@ -1,59 +1,55 @@
-import { equalBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
-import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { sliceCodec } from '../../../src/crypto/slices/slices.js';
-import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
-import { decodeRecord } from '../../../src/data/records/record.js';
-import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { Sketch } from '../../../src/data/sketch/sketch.js';
-import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
-import { chainCodec, genesisChain } from '../../../src/protocol/config/chain.js';
-import { Manifest } from '../../../src/protocol/config/manifest.js';
+import {
+  certificateCodec,
+  timeoutCertificateCodec,
+  verifyCertificate,
+  verifyTimeoutCertificate,
+} from '../../../src/consortium/consensus/certificate.js';
+import { chainCodec, genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
+import { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import {
+  assembleReconfiguration,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  reconfigurationStatement,
+} from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import {
   proposeManifest,
   revealShare,
   type SetupKeys,
   setupKeys,
   signManifest,
-} from '../../../src/protocol/config/setup.js';
+} from '../../../src/consortium/setup/setup.js';
 import {
   keysDocument,
   proposalDocument,
   readSetupDocument,
   revealDocument,
   signatureDocument,
-} from '../../../src/protocol/config/setup-documents.js';
-import {
-  certificateCodec,
-  timeoutCertificateCodec,
-  verifyCertificate,
-  verifyTimeoutCertificate,
-} from '../../../src/protocol/consensus/certificate.js';
-import { slicesHeaderPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
-import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
+} from '../../../src/consortium/setup/setup-documents.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { equalBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
+import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
+import { sliceCodec } from '../../../src/crypto/slices/slices.js';
+import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
+import { decodeRecord } from '../../../src/data/schema/record.js';
+import { schemaCodec } from '../../../src/data/schema/schema.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { Sketch } from '../../../src/data/sketch/sketch.js';
+import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
+import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
+import { classRule } from '../../../src/protocol/draft/draft.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
-import { classRule } from '../../../src/protocol/proposal/draft.js';
-import {
-  assembleReconfiguration,
-  decodeReconfiguration,
-  encodeReconfiguration,
-  reconfigurationStatement,
-} from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
-import {
-  manifestDocument,
-  readManifest,
-  readSeal,
-  sealDocument,
-} from '../../../src/protocol/seal/documents.js';
+import { readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { sealCodec } from '../../../src/protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { slicesHeaderPartCodec } from '../../../src/protocol/slices/slice-header.js';
+import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';
 import { type Corpus, makeCorpus } from './hostile.js';

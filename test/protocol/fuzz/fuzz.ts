@@ -1,9 +1,9 @@
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type Corpus, INCARNATION, type Life, resigned } from './hostile.js';

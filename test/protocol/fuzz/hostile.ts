@@ -1,11 +1,5 @@
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import {
-  digestAvidFragment,
-  envelopeStatement,
-  slicesRoot,
-  slicesStatement,
-} from '../../../src/protocol/dispersal/slice-header.js';
-import { acknowledgementStatement } from '../../../src/protocol/proposal/attestations.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { acknowledgementStatement } from '../../../src/protocol/draft/attestations.js';
 import {
   agreedValue,
   commitmentsDigest,
@@ -14,7 +8,13 @@ import {
   proposalStatement,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
+import {
+  digestAvidFragment,
+  envelopeStatement,
+  slicesRoot,
+  slicesStatement,
+} from '../../../src/protocol/slices/slice-header.js';
 import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';

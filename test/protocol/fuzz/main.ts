@@ -8,10 +8,10 @@
 // Prints the options that reproduce each failure, and exits with 1 if there was any.
 
 import { parseArgs } from 'node:util';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { memoryAfterGc } from '../../../tools/measurements/memory.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';

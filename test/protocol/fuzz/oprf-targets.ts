@@ -1,9 +1,8 @@
-import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
-import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { Schema } from '../../../src/data/schema/schema.js';
-import { dkgOf, keySharingOf } from '../../../src/protocol/config/manifest-proposal.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
+import { Dkg } from '../../../src/consortium/dkg/dkg.js';
+import type { DkgError } from '../../../src/consortium/dkg/messages.js';
+import { createDkgOffer } from '../../../src/consortium/dkg/offer.js';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { dkgOf, keySharingOf } from '../../../src/consortium/setup/manifest-proposal.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -11,12 +10,14 @@ import {
   revealShare,
   setupKeys,
   signManifest,
-} from '../../../src/protocol/config/setup.js';
+} from '../../../src/consortium/setup/setup.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import { Dkg } from '../../../src/protocol/oprf/dkg/dkg.js';
-import type { DkgError } from '../../../src/protocol/oprf/dkg/messages.js';
-import { createDkgOffer } from '../../../src/protocol/oprf/dkg/offer.js';
 import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
 import {
@@ -26,7 +27,6 @@ import {
 } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);

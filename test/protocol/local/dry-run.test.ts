@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { loadRememberingBls, reconcile, simulationReport } from '../../sim/remembered.js';
 
 const schema = defineSchema({

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
-import { matchesHeader } from '../../../src/protocol/proposal/draft.js';
+import { matchesHeader } from '../../../src/protocol/draft/draft.js';
 import { consortium, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
 
 it('a bank that is sent a false part of a table takes the draft from another bank, and attests it in the same slot', async () => {

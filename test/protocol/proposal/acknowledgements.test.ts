@@ -4,7 +4,7 @@ import {
   type Attestations,
   AttestationTally,
   verifyAttestations,
-} from '../../../src/protocol/proposal/attestations.js';
+} from '../../../src/protocol/draft/attestations.js';
 import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import {
   ACKNOWLEDGE_TIMER,

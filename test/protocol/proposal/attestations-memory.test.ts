@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode, varint } from '../../../src/crypto/encoding/encoding.js';
-import { attestationsCodec } from '../../../src/protocol/proposal/attestations.js';
+import { attestationsCodec } from '../../../src/protocol/draft/attestations.js';
 
 const [BANKS, PAIRS] = [256, 65_536];
 

@@ -1,16 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { QuorumCertificate } from '../../../src/consortium/consensus/certificate.js';
+import type { CheckedProposal } from '../../../src/consortium/consensus/host.js';
+import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
-import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
-import type { CheckedProposal } from '../../../src/protocol/consensus/host.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
 import {
   AttestationTally,
   acknowledgementStatement,
   verifyAttestations,
-} from '../../../src/protocol/proposal/attestations.js';
+} from '../../../src/protocol/draft/attestations.js';
+import { agreedValue, type Holding } from '../../../src/protocol/draft/draft.js';
 import { Attester, INCLUSION_TIMER, SLICES_TIMER } from '../../../src/protocol/proposal/attester.js';
-import { agreedValue, type Holding } from '../../../src/protocol/proposal/draft.js';
 import { DraftStore } from '../../../src/protocol/proposal/draft-store.js';
 import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { type ConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
 import {
   agreedUnanimously,
   agreedValue,
@@ -21,7 +21,7 @@ import {
   maxTableRows,
   proposalStatement,
   tableDigest,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 

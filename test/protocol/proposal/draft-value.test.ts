@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   agreedFrom,
   agreedUnanimously,
@@ -10,7 +10,7 @@ import {
   areHoldings,
   type Holding,
   holdingsCodec,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
 import { NOTHING_DEALT, sameHoldings } from '../fixtures/holdings.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 

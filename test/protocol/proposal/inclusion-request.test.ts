@@ -3,17 +3,17 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
-import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import type { VersionDifferences } from '../../../src/protocol/commitment/records-digest.js';
+import type { DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
+import type { DraftProposal } from '../../../src/protocol/draft/draft.js';
+import { verifyDraftProofs } from '../../../src/protocol/draft/new-view.js';
 import {
   commonSketch,
   decodeInclusionRequest,
   makeInclusionRequest,
   matchesInclusionRequest,
 } from '../../../src/protocol/proposal/inclusion.js';
-import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
 import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { draftOf, signDraft, type TestBank, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, RECORDS, sampleDataset } from '../fixtures/network.js';

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import type { DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
 import { InclusionTracker, makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.js';
 import type { InclusionRequest } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';

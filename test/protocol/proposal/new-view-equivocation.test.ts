@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { newViewStatement, seedVrfInput } from '../../../src/protocol/proposal/new-view.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { newViewStatement, seedVrfInput } from '../../../src/protocol/draft/new-view.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 

@@ -2,16 +2,16 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
-import type { NonAttester } from '../../../src/protocol/proposal/attestations.js';
+import { OwnData } from '../../../src/protocol/commitment/own-data.js';
+import type { VersionDifferences } from '../../../src/protocol/commitment/records-digest.js';
+import type { NonAttester } from '../../../src/protocol/draft/attestations.js';
 import {
   type Attestations,
   AttestationTally,
   verifyAttestations,
-} from '../../../src/protocol/proposal/attestations.js';
-import type { DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
-import { classRule, draftSalt, tableDigest } from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/attestations.js';
+import type { DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
+import { classRule, draftSalt, tableDigest } from '../../../src/protocol/draft/draft.js';
 import { matchesSignedColumn } from '../../../src/protocol/proposal/draft-checks.js';
 import { makeSketchPart, SketchCollector } from '../../../src/protocol/proposal/sketch-exchange.js';
 import {

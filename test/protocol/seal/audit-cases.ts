@@ -1,12 +1,14 @@
 // Valid and forged documents for `concordat/verify`, as plain JSON. The same cases run from the sources, from bundles, on other
 // runtimes and in a browser.
+
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { trapdoorProof } from '../../../src/crypto/proofs/development-key.js';
 import { CHUNK_SIGNALS } from '../../../src/crypto/proofs/limits.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
-import { manifestDocument, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';

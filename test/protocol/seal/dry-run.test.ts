@@ -1,25 +1,26 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Bank } from '../../../src/protocol/bank.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
-import type { ManifestProposal } from '../../../src/protocol/config/manifest-proposal.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
+import { Manifest, type ManifestBody, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
+import {
+  assembleReconfiguration,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
+} from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import type { ManifestProposal } from '../../../src/consortium/setup/manifest-proposal.js';
 import {
   buildManifestBody,
   proposeManifest,
   revealShare,
   setupKeys,
-} from '../../../src/protocol/config/setup.js';
-import {
-  assembleReconfiguration,
-  ConfigurationHistory,
-  decodeReconfiguration,
-  encodeReconfiguration,
-  type ReconfigurationSignature,
-  reconfigurationStatement,
-} from '../../../src/protocol/reconfiguration/reconfiguration.js';
+} from '../../../src/consortium/setup/setup.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { Bank } from '../../../src/protocol/bank.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
-import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { ConfigurationHistory } from '../../../src/protocol/seal/configuration-history.js';
+import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';

@@ -1,21 +1,21 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parentOf } from '../../../src/protocol/config/chain.js';
 import {
   type Ballot,
   ballotStatement,
   type QuorumCertificate,
   verifyCertificate,
-} from '../../../src/protocol/consensus/certificate.js';
+} from '../../../src/consortium/consensus/certificate.js';
+import { parentOf } from '../../../src/consortium/manifest/chain.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { agreedValue, type DraftHeader, draftDigest } from '../../../src/protocol/draft/draft.js';
 import {
   type Evidence,
   evidenceForSeal,
   MAX_EVIDENCE_BYTES,
   surplusEvidence,
 } from '../../../src/protocol/evidence/format.js';
-import { agreedValue, type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { executorsOf, resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { verifySeal } from '../../../src/verify.js';
 import { consortium } from '../fixtures/network.js';
 

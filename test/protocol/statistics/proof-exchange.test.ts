@@ -1,28 +1,29 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
 import { claimsOf, type ProofRow, prepareStatistics } from '../../../src/crypto/proofs/statistics-proof.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import type { NodeOptions } from '../../../src/node/host/node-options.js';
+import type { NodeOptions } from '../../../src/node/epochs/node-options.js';
+import { OwnData, ownDataScope } from '../../../src/protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
-import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
-import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { commitmentIn, type DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
-import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
 import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { ProofMessage } from '../../../src/protocol/wire/proofs.js';
 import type { AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { flipBit } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
+import { Disk } from '../../host/storage/disk.js';
 import { Cluster } from '../../node/cluster.js';
-import { Disk } from '../../node/storage/disk.js';
 import { consortium, type Fixture, LEDGER, Net, sampleDataset } from '../fixtures/network.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
 import { otherKey, proving } from './proving-fixture.js';
@@ -72,7 +73,7 @@ function proofOf(
 
 /** The proofs of bank 0, with a host that the test plays. */
 function verifier(room = 1 << 20) {
-  const outbox = new Outbox();
+  const outbox = new Outbox<Output>();
   const context = {
     ...fixture,
     self: 0,

@@ -1,8 +1,8 @@
 import { bn254 } from '@noble/curves/bn254.js';
+import { developmentTerms, type ProofTerms } from '../../../src/consortium/manifest/proof-terms.js';
 import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { encodeG1, encodeG2 } from '../../../src/crypto/proofs/bn254-points.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
-import { developmentTerms, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import { consortium } from '../fixtures/network.js';
 
 /** Creates a consortium of four banks that requires proofs, under the development key. */

@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest';
+import { developmentTerms } from '../../../src/consortium/manifest/proof-terms.js';
+import { proposeManifest } from '../../../src/consortium/setup/setup.js';
+import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
 import { ceremonyKeys, expectCeremony } from '../../../src/node/setup/ceremony-keys.js';
-import { developmentTerms } from '../../../src/protocol/config/proof-terms.js';
-import { proposeManifest } from '../../../src/protocol/config/setup.js';
-import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/setup-documents.js';
 import { proofKeyFacts } from '../../../src/report/text/proof-words.js';
 import { verifyCeremony } from '../../../src/zk/ceremony/ceremony.js';
 import { otherKey, proving } from './proving-fixture.js';

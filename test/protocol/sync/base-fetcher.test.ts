@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
 import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { layerAbove } from '../../../src/crypto/merkle/layers.js';
 import type { Base, BaseStore } from '../../../src/data/base/base.js';
@@ -8,7 +9,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
 import { BASE_SERVE_TIMER, BaseServer, MAX_POSTPONEMENTS } from '../../../src/protocol/sync/base-server.js';
 import type { BasePartMessage, BaseRequestMessage } from '../../../src/protocol/wire/base-messages.js';
-import { Outbox, type Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
 import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
@@ -49,7 +50,7 @@ beforeAll(async () => {
 });
 
 function contextOf(self: number) {
-  const outbox = new Outbox();
+  const outbox = new Outbox<Output>();
   const sender = new MessageSender(4, self, outbox);
   const rateLimiter = new ResponseRateLimiter(outbox, DELTA);
   return { manifest: fixture.manifest, self, outbox, sender, rateLimiter };

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { expectTolerance } from '../../../src/consortium/manifest/quorum.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { BankCoreOptions } from '../../../src/protocol/bank.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
-import { expectTolerance } from '../../../src/protocol/config/quorum.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { checkpointsAt, selectCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
 import {

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { draftSalt, symbolsDigest } from '../../../src/protocol/draft/draft.js';
 import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
-import { draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { draftOf, openView, signDraft, testBankOf } from '../fixtures/drafting.js';

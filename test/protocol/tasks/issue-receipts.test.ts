@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import { sealedTable } from '../../../src/protocol/finalize/sealed-outcome.js';
 import { type RootSignature, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
-import { sealedTable } from '../../../src/protocol/seal/sealed-outcome.js';
 import { createReceiptIssuer } from '../../../src/protocol/tasks/issue-receipts.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { verifyReceipt } from '../../../src/verify.js';

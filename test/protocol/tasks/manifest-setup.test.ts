@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { isShareOf } from '../../../src/consortium/dkg/dkg.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
-import { isShareOf } from '../../../src/protocol/oprf/dkg/dkg.js';
-import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { loadManifest } from '../../../src/protocol/tasks/load-manifest.js';
 import { ManifestSetup, type ManifestSetupOptions } from '../../../src/protocol/tasks/manifest-setup.js';
 import { assemblePartitions, signPartitions } from '../../../src/protocol/tasks/partition-setup.js';

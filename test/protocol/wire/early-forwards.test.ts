@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import type { Slot } from '../../../src/protocol/signing/slot.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { draftOf, testBankOf } from '../fixtures/drafting.js';

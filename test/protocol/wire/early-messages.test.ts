@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';

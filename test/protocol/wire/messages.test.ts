@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { leaderOf } from '../../../src/protocol/config/chain.js';
-import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+import { timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
+import { leaderOf } from '../../../src/consortium/manifest/chain.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   DEFAULT_BURST,

@@ -5,19 +5,19 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Consensus } from '../../../src/consortium/consensus/consensus.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { Consensus } from '../../../src/protocol/consensus/consensus.js';
 import { SliceReconstructor } from '../../../src/protocol/dispersal/slice-reconstructor.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
-import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
+import { EvidencePool } from '../../../src/protocol/evidence-pool.js';
 import { CommonRecordsSync } from '../../../src/protocol/finalize/common-records-sync.js';
 import { Finalizer } from '../../../src/protocol/finalize/finalizer.js';
 import { RecordExchange } from '../../../src/protocol/finalize/record-exchange.js';
 import { SealBuilder } from '../../../src/protocol/finalize/seal-builder.js';
+import { DraftFetcher } from '../../../src/protocol/proposal/draft-fetcher.js';
 import { ProofExchange } from '../../../src/protocol/statistics/proof-exchange.js';
 import { BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
 import { BaseServer } from '../../../src/protocol/sync/base-server.js';
-import { DraftFetcher } from '../../../src/protocol/sync/draft-fetcher.js';
 import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { Outbox } from '../../../src/consortium/machine/effects.js';
 import {
   REPEATABLE,
   STATEMENT_TYPES,
   type Statement,
   statementDigest,
-} from '../../../src/protocol/signing/statement.js';
-import { Outbox } from '../../../src/protocol/wire/effects.js';
+} from '../../../src/consortium/signing/statement.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import {
   type LogEntry,
   logEntryCodec,

@@ -1,12 +1,12 @@
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { contestedRows } from '../../../src/data/outcome/outcome.js';
 import { type Result, storedChanges } from '../../../src/data/outcome/result.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { sealedOutcome } from '../../../src/protocol/finalize/sealed-outcome.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
-import { sealedOutcome } from '../../../src/protocol/seal/sealed-outcome.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { jsonText } from '../../../src/report/files/formats.js';
-import { outcomeFiles } from '../../../src/report/files/outcome-files.js';
 import { changesCsv } from '../../../src/report/files/table-csv.js';
+import { outcomeFiles } from '../../../src/report/outcome-files.js';
+import { jsonText } from '../../../src/report/text/formats.js';
 import type { FileContent } from '../../../src/system/output.js';
 
 export interface BankResult {

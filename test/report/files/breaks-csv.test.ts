@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { breaksCsv, compareKeyText } from '../../../src/report/files/breaks-csv.js';
+import { breaksCsv } from '../../../src/report/files/breaks-csv.js';
+import { compareKeyText } from '../../../src/report/model/break-order.js';
 import type { NamedBreak, NamedSide } from '../../../src/report/model/outcome-details.js';
-import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
+import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 
 const common: NamedBreak = {
   id: 'ff00',

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { csvLine, joinedNames, neutralise } from '../../../src/report/files/formats.js';
 import { contestedFields, explainJsonl } from '../../../src/report/files/result-texts.js';
-import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
+import { csvLine, joinedNames, neutralise } from '../../../src/report/text/formats.js';
+import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 
 const schema = defineSchema({
   name: 'accounts',

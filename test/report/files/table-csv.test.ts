@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeRecord } from '../../../src/data/records/record.js';
 import { compareValues } from '../../../src/data/resolve/claims.js';
 import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
+import { encodeRecord } from '../../../src/data/schema/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
-import { csvLine, neutralise } from '../../../src/report/files/formats.js';
 import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
+import { csvLine, neutralise } from '../../../src/report/text/formats.js';
 
 const schema = defineSchema({
   name: 'accounts',

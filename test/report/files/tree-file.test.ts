@@ -5,7 +5,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { countRows, sortedRows, storedChanges, storedRows } from '../../../src/data/outcome/result.js';
 import { resultRoot } from '../../../src/data/outcome/result-tree.js';
-import { openBaseStore, TEMPORARY } from '../../../src/node/storage/base-store.js';
+import { openBaseStore, TEMPORARY } from '../../../src/host/storage/base-store.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { readTree, verifySealedTable, wholeTableFiles } from '../../../src/report/files/tree-file.js';

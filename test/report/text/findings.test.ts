@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Report } from '../../../src/report/model/report.js';
-import { widthOf } from '../../../src/report/terminal/layout.js';
-import { paintFor } from '../../../src/report/terminal/paint.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
 import { type Findings, rowsInWords, verdictOf } from '../../../src/report/text/findings.js';
+import { widthOf } from '../../../src/report/text/layout.js';
+import { paintFor } from '../../../src/report/text/paint.js';
 import { outside, page } from '../html/report-page-fixture.js';
 import { sampleBank } from '../html/sample-report.js';
 import { counts, differences, found, mostly, report } from './findings-fixture.js';

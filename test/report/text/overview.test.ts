@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Report } from '../../../src/report/model/report.js';
-import { widthOf } from '../../../src/report/terminal/layout.js';
-import { paintFor } from '../../../src/report/terminal/paint.js';
 import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
+import { widthOf } from '../../../src/report/text/layout.js';
 import { nextSteps } from '../../../src/report/text/next-steps.js';
 import { overviewOfRun, overviewOfSeal } from '../../../src/report/text/overview.js';
+import { paintFor } from '../../../src/report/text/paint.js';
 import { simulate } from '../../../src/sim/index.js';
 import { outside, page } from '../html/report-page-fixture.js';
 import { sampleBank } from '../html/sample-report.js';

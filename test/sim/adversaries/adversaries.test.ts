@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest';
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import type { Statement } from '../../../src/consortium/signing/statement.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { verifyCommitment } from '../../../src/protocol/proposal/commitment.js';
+import { verifyCommitment } from '../../../src/protocol/commitment/commitment.js';
 import {
   classRule,
   draftDigest,
   matchesHeader,
   proposalStatement,
-} from '../../../src/protocol/proposal/draft.js';
+} from '../../../src/protocol/draft/draft.js';
+import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
-import type { Statement } from '../../../src/protocol/signing/statement.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';

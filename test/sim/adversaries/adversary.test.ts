@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulationReport } from '../remembered.js';

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
+import { leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { leaderOf } from '../../../src/protocol/config/chain.js';
+import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import {
   type AcceptedSlices,
   acceptSlices,
   checkEnvelope,
   openSlices,
-} from '../../../src/protocol/dispersal/slice-check.js';
-import { digestAvidFragment } from '../../../src/protocol/dispersal/slice-header.js';
-import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/decoded-draft.js';
+} from '../../../src/protocol/slices/slice-check.js';
+import { digestAvidFragment } from '../../../src/protocol/slices/slice-header.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';

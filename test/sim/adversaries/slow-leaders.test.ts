@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

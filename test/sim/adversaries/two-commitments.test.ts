@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulationReport } from '../../../src/sim/run/generated-run.js';
 

@@ -1,23 +1,19 @@
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { headerCodec, open, type Slice } from '../../../src/crypto/slices/slices.js';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
-import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import {
-  commitmentIn,
-  type DecodedDraft,
-  decodeDraft,
-} from '../../../src/protocol/proposal/decoded-draft.js';
-import { draftDigest, matchesHeader } from '../../../src/protocol/proposal/draft.js';
+import { commitmentIn, type DecodedDraft, decodeDraft } from '../../../src/protocol/draft/decoded-draft.js';
+import { draftDigest, matchesHeader } from '../../../src/protocol/draft/draft.js';
+import { verifyDraftProofs } from '../../../src/protocol/draft/new-view.js';
 import { restoreDraft } from '../../../src/protocol/proposal/draft-checks.js';
-import { verifyDraftProofs } from '../../../src/protocol/proposal/new-view.js';
+import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
 import type { Message, SlicesMessage } from '../../../src/protocol/wire/messages.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import type { QuorumCertificate } from '../../../src/consortium/consensus/certificate.js';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
-import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   type Adversary,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeRecord, keyDigest } from '../../../src/data/records/record.js';
 import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
+import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';

@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { claimsOf } from '../../../src/protocol/proposal/decoded-draft.js';
-import { classRule } from '../../../src/protocol/proposal/draft.js';
+import { claimsOf } from '../../../src/protocol/draft/decoded-draft.js';
+import { classRule } from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import type { Attacker, ObservedRun } from './guarantees-run.js';

@@ -1,4 +1,4 @@
-import type { StatisticsMode } from '../../../src/protocol/config/parameters.js';
+import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
 import { describeGuarantees } from './guarantees.js';
 
 describeGuarantees(

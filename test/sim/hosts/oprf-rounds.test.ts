@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { guessBound } from '../../../src/consortium/manifest/oprf-terms.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -6,7 +7,6 @@ import { type Consortium, createConsortium, keysFrom } from '../../../src/protoc
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
-import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/run-tables.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

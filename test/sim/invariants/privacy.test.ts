@@ -3,7 +3,7 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dispersal, deal } from '../../../src/crypto/slices/slices.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
+import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';
 

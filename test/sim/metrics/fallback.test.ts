@@ -1,14 +1,14 @@
 // Why the fast backend does not run reaches whoever reads a report.
 import { describe, expect, it, vi } from 'vitest';
+import { countingSuite } from '../../../src/consortium/signing/counting-suite.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
-import { countingSuite } from '../../../src/protocol/signing/counting-suite.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { reportPage } from '../../../src/report/html/report-page.js';
 import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';
-import { paintFor } from '../../../src/report/terminal/paint.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
+import { paintFor } from '../../../src/report/text/paint.js';
 import { simulationReport } from '../../../src/sim/run/generated-run.js';
 import { sampleReport } from '../../report/html/sample-report.js';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { maxFaults, quorum } from '../../../src/protocol/config/quorum.js';
+import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import {
   healedAtMs,

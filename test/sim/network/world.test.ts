@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { EventQueue } from '../../../src/consortium/machine/event-queue.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { EventQueue } from '../../../src/protocol/local/event-queue.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { TraceDigest, type TraceEvent } from '../../../src/sim/network/trace.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { StatisticsMode } from '../../../src/protocol/config/parameters.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/consortium/manifest/payload-size.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
-import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
+import { payloadLimit } from '../../../src/protocol/slices/slice-payload.js';
 import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
 
 const schema = parseSchema({

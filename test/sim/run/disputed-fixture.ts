@@ -1,11 +1,11 @@
+import type { ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

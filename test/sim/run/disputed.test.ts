@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { keyDigest } from '../../../src/data/records/record.js';
+import { keyDigest } from '../../../src/data/schema/record.js';
 import {
   AMOUNT,
   CUSTOMER,

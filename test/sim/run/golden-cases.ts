@@ -1,6 +1,6 @@
-import type { ProtocolParameters, VoteRoute } from '../../../src/protocol/config/parameters.js';
-import { verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
-import { agreedValue, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import type { ProtocolParameters, VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import { verifyAttestations } from '../../../src/protocol/draft/attestations.js';
+import { agreedValue, draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

@@ -1,9 +1,9 @@
+import { highestSlot } from '../../../src/consortium/consensus/certificate.js';
+import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { highestSlot } from '../../../src/protocol/consensus/certificate.js';
+import type { Holding } from '../../../src/protocol/draft/draft.js';
+import { electorateOf, isPartial } from '../../../src/protocol/draft/draft.js';
 import { evidenceName } from '../../../src/protocol/evidence/format.js';
-import type { Holding } from '../../../src/protocol/proposal/draft.js';
-import { electorateOf, isPartial } from '../../../src/protocol/proposal/draft.js';
-import type { Slot } from '../../../src/protocol/signing/slot.js';
 import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { DELTA, type Fixture, Net, type NetOptions, type Packet } from '../../protocol/fixtures/network.js';

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { FieldRule, KeyRule } from '../../../src/data/outcome/host-rules.js';
@@ -9,7 +10,6 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { LocalRunOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { datasetsOutcome, loadRememberingBls, SimulatedConsortium, simulationReport } from '../remembered.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';

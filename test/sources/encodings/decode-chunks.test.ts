@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { decodeUtf8InChunks } from '../../../src/sources/encodings/decode-text.js';
 import { isUtf8 } from '../../../src/sources/encodings/error-position.js';
-import { parseCsv } from '../../../src/sources/readers/csv/parser.js';
 
 const encoder = new TextEncoder();
 const joined = (bytes: Uint8Array): string | undefined => {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { readDataset } from '../../../src/node/datasets/read-dataset.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { defineDialect, openSource, readCsv } from '../../../src/sources/index.js';
 import { MAX_NUMBERED_ROWS, RowNumberer } from '../../../src/sources/table/row-numberer.js';
 import { Folder } from '../../cli/folder.js';

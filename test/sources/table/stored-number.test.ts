@@ -4,9 +4,9 @@ import type { RecordSorter } from '../../../src/data/paged/record-sorter.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatDecimal } from '../../../src/data/schema/value.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import type { FloatKind } from '../../../src/sources/source-row.js';
 import { readCellAt } from '../../../src/sources/table/cell.js';
 import { SorterInput } from '../../../src/sources/table/sorter-input.js';
-import type { FloatKind } from '../../../src/sources/table/source-row.js';
 
 const { fields } = parseSchema({
   name: 'numbers',

@@ -3,14 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import * as chain from '../../../src/consortium/manifest/chain.js';
+import * as manifests from '../../../src/consortium/manifest/documents.js';
+import * as quorum from '../../../src/consortium/manifest/quorum.js';
+import * as suite from '../../../src/consortium/signing/suite.js';
 import * as bls from '../../../src/crypto/bls/load.js';
 import * as data from '../../../src/index.js';
 import * as bank from '../../../src/protocol/bank.js';
-import * as chain from '../../../src/protocol/config/chain.js';
-import * as quorum from '../../../src/protocol/config/quorum.js';
 import * as seal from '../../../src/protocol/seal/check-seal.js';
 import * as documents from '../../../src/protocol/seal/documents.js';
-import * as suite from '../../../src/protocol/signing/suite.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
 const sim = {
@@ -24,7 +25,7 @@ const sim = {
   ...(await import('../../../src/sim/run/generated-run.js')),
 };
 
-const protocol = { ...bank, ...chain, ...quorum, ...documents, ...seal, ...suite };
+const protocol = { ...bank, ...chain, ...quorum, ...manifests, ...documents, ...seal, ...suite };
 const build = { crypto: { bls }, data, protocol, sim };
 const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -3,14 +3,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** The modules of the protocol that the jobs use. Older builds export all this from `concordat/protocol`. */
+/**
+ * The modules of the protocol that the jobs use, each with its present path and then its earlier ones. The oldest builds export
+ * all this from `concordat/protocol`.
+ */
 const PROTOCOL_MODULES = [
-  'bank',
-  'config/chain',
-  'config/quorum',
-  'seal/documents',
-  'seal/check-seal',
-  'signing/suite',
+  ['protocol/bank'],
+  ['consortium/manifest/chain', 'protocol/config/chain'],
+  ['consortium/manifest/quorum', 'protocol/config/quorum'],
+  ['consortium/manifest/documents', 'protocol/seal/documents'],
+  ['protocol/seal/documents'],
+  ['protocol/seal/check-seal'],
+  ['consortium/signing/suite', 'protocol/signing/suite'],
 ];
 
 /** The modules of the simulator that the jobs use. Older builds export all this from `concordat/sim`. */
@@ -30,11 +34,12 @@ export interface Build {
   readonly crypto: { readonly bls: typeof import('../../../src/crypto/bls/load.js') };
   readonly data: Pick<typeof import('../../../src/index.js'), 'Dataset' | 'defineSchema'>;
   readonly protocol: typeof import('../../../src/protocol/bank.js') &
-    typeof import('../../../src/protocol/config/chain.js') &
-    typeof import('../../../src/protocol/config/quorum.js') &
+    typeof import('../../../src/consortium/manifest/chain.js') &
+    typeof import('../../../src/consortium/manifest/quorum.js') &
+    typeof import('../../../src/consortium/manifest/documents.js') &
     typeof import('../../../src/protocol/seal/documents.js') &
     typeof import('../../../src/protocol/seal/check-seal.js') &
-    typeof import('../../../src/protocol/signing/suite.js');
+    typeof import('../../../src/consortium/signing/suite.js');
   readonly sim: typeof import('../../../src/protocol/local/consortium.js') &
     typeof import('../../../src/protocol/local/random.js') &
     typeof import('../../../src/sim/adversaries/adversary.js') &
@@ -52,7 +57,10 @@ export async function loadBuild(folder: string): Promise<Build> {
   const load = (name: keyof Build) => loadFile(exports[`./${name}`].default);
   if (!('./data' in exports)) {
     const simulator = await Promise.all(SIMULATOR_MODULES.map((name) => loadFile(`dist/${name}.js`)));
-    const modules = await Promise.all(PROTOCOL_MODULES.map((name) => loadFile(`dist/protocol/${name}.js`)));
+    const names = PROTOCOL_MODULES.map((paths) =>
+      paths.find((name) => existsSync(join(folder, `dist/${name}.js`))),
+    );
+    const modules = await Promise.all(names.map((name) => loadFile(`dist/${name}.js`)));
     return {
       crypto: { bls: await loadFile('dist/crypto/bls/load.js') },
       data: await loadFile(exports['.'].default),

@@ -1,4 +1,4 @@
-import type { ProtocolParameters } from '../../../src/protocol/config/parameters.js';
+import type { ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import type { TraceEvent } from '../../../src/sim/network/trace.js';

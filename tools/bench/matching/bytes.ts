@@ -13,9 +13,9 @@ import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue, type Value } from '../../../src/data/schema/value.js';
-import type { BookRow } from '../../../src/matching/types.js';
+import type { BookRow } from '../../../src/matching/core/types.js';
+import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { simulateMatching } from '../../../src/sim/matching/simulate-matching.js';
 
 interface Input {
   readonly schema: Schema;

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { ENGINE_NAMES } from '../../../src/replication/setup.js';
+import { ENGINE_NAMES } from '../../../src/replication/core/setup.js';
+import { compare } from '../../../src/replication/sim/comparison/compare.js';
 import { byteSize } from '../../../src/report/text/numbers.js';
-import { compare } from '../../../src/sim/comparison/compare.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { compareWithEtcd } from './etcd/comparison.js';

@@ -1,6 +1,9 @@
 // Runs one of the simulator's Byzantine banks against real nodes.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ChainState } from '../../../src/consortium/manifest/chain.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
@@ -8,25 +11,22 @@ import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { nodeClock, Timers } from '../../../src/host/clock.js';
-import { type Channel, decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
+import { type Channel, decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import { tlsTransport } from '../../../src/host/transport/tls.js';
+import type { PeerTransport } from '../../../src/host/transport/types.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
 import type { NodeSetup } from '../../../src/node/service/job.js';
-import { tlsTransport } from '../../../src/node/transport/tls.js';
-import type { PeerTransport } from '../../../src/node/transport/types.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import {
   decodeBarrierStatus,
   encodeBarrierStatus,
   StatusBoard,
 } from '../../../src/protocol/barrier/status.js';
-import type { ChainState } from '../../../src/protocol/config/chain.js';
-import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { type Evidence, evidenceName } from '../../../src/protocol/evidence/format.js';
 import { type DryRunProver, ProofHost } from '../../../src/protocol/local/proof-host.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { extendChain, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { selectCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { CheckpointOffer, Message } from '../../../src/protocol/wire/messages.js';

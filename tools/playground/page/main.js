@@ -1,6 +1,6 @@
 // The script of the playground page. The URL fragment alone decides what is run; the form and the gallery
 // only write it.
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { counted, duration } from '../../../src/report/text/numbers.js';
 import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
 import { $ } from './dom.js';

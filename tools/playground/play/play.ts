@@ -1,11 +1,11 @@
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { type BankKeys, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { defaultSuite } from '../../../src/protocol/signing/suite.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';

@@ -1,10 +1,10 @@
+import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
-import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { OutcomeRow } from '../../../src/data/outcome/outcome.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { formatKey } from '../../../src/data/records/record.js';
+import { formatKey } from '../../../src/data/schema/record.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 

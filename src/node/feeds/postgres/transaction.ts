@@ -2,7 +2,7 @@
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
-import { encodeRecord, keyDigest } from '../../../data/records/record.js';
+import { encodeRecord, keyDigest } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { FeedChange } from '../feed.js';
 import type { PublishedTable } from './published-table.js';

@@ -1,7 +1,7 @@
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import type { SignatureSuite } from '../../../consortium/signing/suite.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import type { Manifest } from '../../config/manifest.js';
 import { verifyOprfTranscript } from '../../oprf/transcript.js';
-import type { SignatureSuite } from '../../signing/suite.js';
 import { checkReceiptWith, type VerifiedReceipt } from './claim.js';
 import { receiptError } from './receipt.js';
 

@@ -1,5 +1,7 @@
 // Verifies that the leaves of a receipt are signed and prove its claim. check-receipt.ts adds the check of OPRF transcripts.
 
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import type { SignatureSuite } from '../../../consortium/signing/suite.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, u32 } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
@@ -16,13 +18,11 @@ import {
   rowContent,
   type TreeEntry,
 } from '../../../data/outcome/result-tree.js';
-import { writeRecord } from '../../../data/records/record.js';
+import { writeRecord } from '../../../data/schema/record.js';
 import { type Row, toKey, toRow } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
-import type { Manifest } from '../../config/manifest.js';
-import type { SignatureSuite } from '../../signing/suite.js';
 import { type CoseReceipt, decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {
   digestOfKey,

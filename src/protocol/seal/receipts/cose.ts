@@ -1,9 +1,9 @@
 import { decode, encode } from 'cborg';
 import * as v from 'valibot';
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import type { Suite } from '../../../consortium/signing/suite.js';
 import { concatBytes, equalBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
-import type { Manifest } from '../../config/manifest.js';
-import type { Suite } from '../../signing/suite.js';
 import type { Seal } from '../seal.js';
 
 /** The header labels of COSE (RFC 9052), CWT claims in headers (RFC 9597) and COSE Receipts (RFC 9942). */

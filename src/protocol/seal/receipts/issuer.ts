@@ -1,3 +1,5 @@
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import type { Suite } from '../../../consortium/signing/suite.js';
 import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
@@ -6,8 +8,6 @@ import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../
 import { ResultTree } from '../../../data/outcome/result-tree.js';
 import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
-import type { Manifest } from '../../config/manifest.js';
-import type { Suite } from '../../signing/suite.js';
 import type { Seal } from '../seal.js';
 import { provenOprfOutput } from './check-receipt.js';
 import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from './cose.js';

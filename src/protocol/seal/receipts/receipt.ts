@@ -5,12 +5,15 @@
  */
 
 import * as v from 'valibot';
+import { hexOf } from '../../../consortium/manifest/document-shapes.js';
+import { formatProblem } from '../../../consortium/manifest/documents.js';
+import { MAX_BANKS } from '../../../consortium/manifest/manifest.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { BASE_ENTRY_LENGTH } from '../../../data/base/opening.js';
 import { ENTRY_LENGTH } from '../../../data/outcome/result-tree.js';
-import { keyDigest } from '../../../data/records/record.js';
 import type { Field } from '../../../data/schema/field.js';
 import { expectInRange } from '../../../data/schema/key-range.js';
+import { keyDigest } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import {
   formatValue,
@@ -20,9 +23,6 @@ import {
   type Value,
   valueError,
 } from '../../../data/schema/value.js';
-import { hexOf } from '../../config/document-shapes.js';
-import { MAX_BANKS } from '../../config/manifest.js';
-import { formatProblem } from '../documents.js';
 
 /** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {

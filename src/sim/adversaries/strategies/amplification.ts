@@ -3,19 +3,19 @@
  * as many bytes.
  */
 
+import { compareSlots } from '../../../consortium/signing/slot.js';
 import { fromHex } from '../../../crypto/encoding/bytes.js';
 import { deal } from '../../../crypto/slices/slices.js';
-import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
+import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
+import { verifyViewProofs } from '../../../protocol/draft/new-view.js';
+import { dispersalShape } from '../../../protocol/slices/slice-check.js';
 import {
   claimsDigest,
   dispersalContext,
   maxFragment,
   slicesStatement,
-} from '../../../protocol/dispersal/slice-header.js';
-import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
-import { commitmentIn } from '../../../protocol/proposal/decoded-draft.js';
-import { verifyViewProofs } from '../../../protocol/proposal/new-view.js';
-import { compareSlots } from '../../../protocol/signing/slot.js';
+} from '../../../protocol/slices/slice-header.js';
+import { payloadLimit } from '../../../protocol/slices/slice-payload.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import {

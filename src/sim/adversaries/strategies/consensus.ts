@@ -2,12 +2,12 @@
  * Strategies that attack certificates, locks and view changes.
  */
 
-import { leaderOf } from '../../../protocol/config/chain.js';
 import {
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
-} from '../../../protocol/consensus/certificate.js';
+} from '../../../consortium/consensus/certificate.js';
+import { leaderOf } from '../../../consortium/manifest/chain.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../protocol/wire/messages.js';

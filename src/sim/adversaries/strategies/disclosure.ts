@@ -9,10 +9,10 @@ import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../../data/sketch/sketch-key.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
+import { commitmentStatement, type SignedCommitment } from '../../../protocol/commitment/commitment.js';
+import type { DraftProposal } from '../../../protocol/draft/draft.js';
+import { verifyViewProofs } from '../../../protocol/draft/new-view.js';
 import { Random } from '../../../protocol/local/random.js';
-import { commitmentStatement, type SignedCommitment } from '../../../protocol/proposal/commitment.js';
-import type { DraftProposal } from '../../../protocol/proposal/draft.js';
-import { verifyViewProofs } from '../../../protocol/proposal/new-view.js';
 import type { InclusionRequest, MessageOf } from '../../../protocol/wire/messages.js';
 import {
   fetchStatement,

@@ -2,15 +2,15 @@
  * Strategies of dealers that withhold slices or send bad ones.
  */
 
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import { dispersalBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dispersal.js';
-import type { Manifest } from '../../../protocol/config/manifest.js';
+import type { SignedCommitment } from '../../../protocol/commitment/commitment.js';
+import { OwnData } from '../../../protocol/commitment/own-data.js';
 import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
-import { OwnData } from '../../../protocol/dispersal/own-data.js';
-import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
-import { type AvidFragment, dispersalContext } from '../../../protocol/dispersal/slice-header.js';
-import type { SignedCommitment } from '../../../protocol/proposal/commitment.js';
-import { commitmentIn } from '../../../protocol/proposal/decoded-draft.js';
+import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
+import { dispersalShape } from '../../../protocol/slices/slice-check.js';
+import { type AvidFragment, dispersalContext } from '../../../protocol/slices/slice-header.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, otherScalar } from '../toolkit/attack-steps.js';

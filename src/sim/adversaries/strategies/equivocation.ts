@@ -3,15 +3,15 @@
  * what the bank has signed.
  */
 
-import { Dataset } from '../../../data/records/dataset.js';
-import { leaderOf } from '../../../protocol/config/chain.js';
 import {
   ballotStatement,
   certifiedBallot,
   type QuorumCertificate,
-} from '../../../protocol/consensus/certificate.js';
-import { commitmentStatement } from '../../../protocol/proposal/commitment.js';
-import { draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
+} from '../../../consortium/consensus/certificate.js';
+import { leaderOf } from '../../../consortium/manifest/chain.js';
+import { Dataset } from '../../../data/records/dataset.js';
+import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
+import { draftDigest, proposalStatement } from '../../../protocol/draft/draft.js';
 import { resultStatement } from '../../../protocol/seal/seal.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import type { Message } from '../../../protocol/wire/messages.js';

@@ -5,7 +5,7 @@
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { abridgeTable } from '../../../data/conflict/abridged.js';
 import { conflictTableCodec } from '../../../data/conflict/conflict.js';
-import { maxTableRows, tableRule } from '../../../protocol/proposal/draft.js';
+import { maxTableRows, tableRule } from '../../../protocol/draft/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { defineAdversary } from '../adversary.js';
 import { isLeader, rewriteMessages } from '../toolkit/attack-steps.js';

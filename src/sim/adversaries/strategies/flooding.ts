@@ -2,9 +2,9 @@
  * Strategies that send repeated, malformed or oversized messages, to exhaust a bank's time or memory.
  */
 
-import { leaderOf } from '../../../protocol/config/chain.js';
-import { maxFragment } from '../../../protocol/dispersal/slice-header.js';
-import { lastSlotIndex } from '../../../protocol/signing/slot.js';
+import { leaderOf } from '../../../consortium/manifest/chain.js';
+import { lastSlotIndex } from '../../../consortium/signing/slot.js';
+import { maxFragment } from '../../../protocol/slices/slice-header.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 

@@ -9,7 +9,7 @@ import { lagrange } from '../../../crypto/oprf/interpolation.js';
 import { ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
 import { hashToGroup } from '../../../crypto/oprf/voprf.js';
 import { Dataset } from '../../../data/records/dataset.js';
-import { encodeRecord, recordDigest } from '../../../data/records/record.js';
+import { encodeRecord, recordDigest } from '../../../data/schema/record.js';
 import {
   batchId,
   isOprfRequest,

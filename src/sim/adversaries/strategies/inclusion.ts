@@ -2,8 +2,8 @@
  * Strategies that try to exclude honest banks from the inputs, or to stall the steps that include them.
  */
 
+import { lastSlotIndex } from '../../../consortium/signing/slot.js';
 import { maxRequestSymbols, recordsIn } from '../../../protocol/proposal/inclusion.js';
-import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';

@@ -2,13 +2,13 @@
  * Strategies that try to bias or bypass the VRF-based order of leaders.
  */
 
+import { type QuorumCertificate, timeoutStatement } from '../../../consortium/consensus/certificate.js';
+import { TimeoutCollector } from '../../../consortium/consensus/pacemaker.js';
+import { nextChain } from '../../../consortium/manifest/chain.js';
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
-import { nextChain } from '../../../protocol/config/chain.js';
-import { type QuorumCertificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
-import { TimeoutCollector } from '../../../protocol/consensus/pacemaker.js';
 import type { EpochContext } from '../../../protocol/context.js';
-import { AttestationTally } from '../../../protocol/proposal/attestations.js';
+import { AttestationTally } from '../../../protocol/draft/attestations.js';
 import {
   commitmentsDigest,
   type DraftHeader,
@@ -19,9 +19,9 @@ import {
   proposalStatement,
   symbolsDigest,
   tableRule,
-} from '../../../protocol/proposal/draft.js';
+} from '../../../protocol/draft/draft.js';
+import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
 import { commonSketch } from '../../../protocol/proposal/inclusion.js';
-import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/proposal/new-view.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';

@@ -1,6 +1,6 @@
 /** Attacks on the rule that a draft has the inputs of one run, the latest. */
 
-import { commitmentStatement } from '../../../protocol/proposal/commitment.js';
+import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { defineAdversary } from '../adversary.js';
 

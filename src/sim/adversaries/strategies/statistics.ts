@@ -2,6 +2,7 @@
  * Strategies that falsify the aggregate statistics or their zero-knowledge proofs.
  */
 
+import type { StatisticsMode } from '../../../consortium/manifest/parameters.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { ORDER } from '../../../crypto/groups/babyjubjub.js';
@@ -13,10 +14,9 @@ import * as pedersen from '../../../crypto/sharing/pedersen.js';
 import { commit } from '../../../crypto/sharing/pedersen.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { columnStatistics, statisticsFields } from '../../../data/records/statistics.js';
-import type { StatisticsMode } from '../../../protocol/config/parameters.js';
-import { OwnData } from '../../../protocol/dispersal/own-data.js';
-import type { StatisticsOpening } from '../../../protocol/dispersal/slice-payload.js';
-import type { DecodedDraft } from '../../../protocol/proposal/decoded-draft.js';
+import type { StatisticsOpening } from '../../../protocol/commitment/commitment.js';
+import { OwnData } from '../../../protocol/commitment/own-data.js';
+import type { DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
 import { proofMessage } from '../../../protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';

@@ -2,7 +2,7 @@
  * The basic steps of an attack: choosing banks, remembering choices, and altering messages.
  */
 
-import { leaderOf } from '../../../protocol/config/chain.js';
+import { leaderOf } from '../../../consortium/manifest/chain.js';
 import type { Effects } from '../../../protocol/wire/effects.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';

@@ -3,19 +3,19 @@
  */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
+import type { OwnData } from '../../../protocol/commitment/own-data.js';
 import { type DealtSlices, dealSlices } from '../../../protocol/dispersal/avid-dealer.js';
-import type { OwnData } from '../../../protocol/dispersal/own-data.js';
+import { headerOf } from '../../../protocol/dispersal/slice-store.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
+import type { DraftProposal } from '../../../protocol/draft/draft.js';
+import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
 import {
   type AvidFragment,
   digestAvidFragment,
   envelopeStatement,
   slicesRoot,
   slicesStatement,
-} from '../../../protocol/dispersal/slice-header.js';
-import { headerOf } from '../../../protocol/dispersal/slice-store.js';
-import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/proposal/decoded-draft.js';
-import type { DraftProposal } from '../../../protocol/proposal/draft.js';
+} from '../../../protocol/slices/slice-header.js';
 import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../adversary.js';

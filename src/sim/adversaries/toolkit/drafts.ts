@@ -17,13 +17,12 @@ import {
   type TableRule,
 } from '../../../data/conflict/conflict.js';
 import { firstBits } from '../../../data/conflict/withheld-digests.js';
+import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../protocol/context.js';
-import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/dispersal/own-data.js';
-import type { Random } from '../../../protocol/local/random.js';
 import {
   type DecodedDraft,
   decodeDraft as decodeVerifiedDraft,
-} from '../../../protocol/proposal/decoded-draft.js';
+} from '../../../protocol/draft/decoded-draft.js';
 import {
   type DraftProposal,
   draftDigest,
@@ -31,8 +30,9 @@ import {
   proposalStatement,
   tableDigest,
   tableRule,
-} from '../../../protocol/proposal/draft.js';
-import { verifyDraftProofs } from '../../../protocol/proposal/new-view.js';
+} from '../../../protocol/draft/draft.js';
+import { verifyDraftProofs } from '../../../protocol/draft/new-view.js';
+import type { Random } from '../../../protocol/local/random.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';

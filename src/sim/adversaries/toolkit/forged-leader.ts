@@ -3,20 +3,20 @@
  * collects the votes and builds the certificates itself.
  */
 
+import { type Ballot, ballotStatement } from '../../../consortium/consensus/certificate.js';
+import { VoteCollector, type VoteTally } from '../../../consortium/consensus/voting.js';
 import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
-import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
-import { VoteCollector, type VoteTally } from '../../../protocol/consensus/voting.js';
 import {
   AttestationTally,
   attestationBallot,
   type EpochVote,
   type NonAttester,
   verifyAttestations,
-} from '../../../protocol/proposal/attestations.js';
-import { rowsWithHiddenVersion } from '../../../protocol/proposal/decoded-draft.js';
+} from '../../../protocol/draft/attestations.js';
+import { rowsWithHiddenVersion } from '../../../protocol/draft/decoded-draft.js';
 import {
   agreedValue,
   type DraftHeader,
@@ -24,7 +24,7 @@ import {
   draftDigest,
   proposalStatement,
   tableRule,
-} from '../../../protocol/proposal/draft.js';
+} from '../../../protocol/draft/draft.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
 import { hashSymbols } from '../../../protocol/wire/statements.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';

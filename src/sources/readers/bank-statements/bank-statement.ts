@@ -1,7 +1,7 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { formatDay } from '../../../data/schema/date.js';
 import { formatDecimal } from '../../../data/schema/value.js';
-import type { ClosingBalance, SourceRow } from '../../table/source-row.js';
+import type { ClosingBalance, SourceRow } from '../../source-row.js';
 
 /**
  * The reason why a file of bank statements was refused. It never quotes an amount, account or text from the

@@ -6,7 +6,7 @@ import { expectSupportedOptions } from '../../options.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
 import { importOptional, sourceError } from '../../source-error.js';
 import { readWholeFile } from '../../source-file.js';
-import { type TableError, tableError } from '../../table/table-error.js';
+import { type TableError, tableError } from '../../table-error.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
 import { type BankStatement, Diagnostics, lastBalances, statementTable } from './bank-statement.js';
 import { CAMT053_TEXTS, CamtParser } from './camt053.js';

@@ -1,8 +1,8 @@
 import { columnKey } from '../../../data/schema/normalise.js';
 import type { Schema } from '../../../data/schema/schema.js';
+import { type CsvRow, parseCsv } from '../../dialects/csv-parser.js';
 import { DELIMITERS, type Dialect } from '../../dialects/dialect.js';
 import { fieldsByColumn } from '../../table/header.js';
-import { type CsvRow, parseCsv } from './parser.js';
 
 /** The number of rows that are searched for a header. */
 const SCANNED_LINES = 30;

@@ -5,7 +5,7 @@ import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodi
 import { legacyFault, utf8Fault } from '../../encodings/error-position.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
 import { SourceFile } from '../../source-file.js';
-import { tableError } from '../../table/table-error.js';
+import { tableError } from '../../table-error.js';
 import { csvTable, MAX_TABLE_BYTES } from './read-csv.js';
 
 const CHUNK_BYTES = 2 ** 16;

@@ -1,13 +1,13 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { hasSensitive } from '../../../data/schema/redaction.js';
 import type { Schema } from '../../../data/schema/schema.js';
+import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
 import { type Dialect, PLAIN_DIALECT } from '../../dialects/dialect.js';
 import { type ChunkedText, decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
-import type { TableInfo } from '../../table/source-row.js';
-import { tableError } from '../../table/table-error.js';
+import type { TableInfo } from '../../source-row.js';
 import { type ReadTable, TableLoader } from '../../table/table-loader.js';
+import { tableError } from '../../table-error.js';
 import { malformedHint, missingHint } from './header-hint.js';
-import { type CsvRow, type CsvSyntaxError, parseCsv } from './parser.js';
 
 /** The maximum size in bytes of a table file that is read whole. */
 export const MAX_TABLE_BYTES = 268_435_456;

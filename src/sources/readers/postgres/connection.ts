@@ -5,7 +5,7 @@ import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { databaseUrl } from '../../locate.js';
 import type { SourceOptions } from '../../source.js';
 import { columnTypeError, importOptional, sourceFailed } from '../../source-error.js';
-import type { FloatKind, SourceRow } from '../../table/source-row.js';
+import type { FloatKind, SourceRow } from '../../source-row.js';
 
 /** The OID of `boolean` in `pg_type`. The server reports a domain under the OID of its base type. */
 const BOOLEAN = 16;

@@ -1,8 +1,8 @@
+import { MAX_CELLS } from '../../dialects/csv-parser.js';
 import { type Decoder, expectAtMost, MAX_BATCH_LENGTH } from '../../sandbox/decoder.js';
 import type { DecodedCell, DecoderTask } from '../../sandbox/open.js';
 import type { SourceFile } from '../../source-file.js';
-import type { FloatKind, SourceRow } from '../../table/source-row.js';
-import { MAX_CELLS } from '../csv/parser.js';
+import type { FloatKind, SourceRow } from '../../source-row.js';
 import { Archive, type Attributes, type Visitor } from './archive.js';
 import { numberCell, TOO_MANY_DIGITS } from './numbers.js';
 import { RichText, unescaped } from './rich-text.js';

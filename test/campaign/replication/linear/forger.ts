@@ -1,6 +1,3 @@
-import { toHex } from '../../../../src/crypto/encoding/bytes.js';
-import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../../src/crypto/encoding/error.js';
 import {
   ballotStatement,
   type QuorumCertificate,
@@ -8,25 +5,28 @@ import {
   VOTE_PHASES,
   type VotePhase,
   type Voters,
-} from '../../../../src/protocol/consensus/certificate.js';
-import { statementDigest } from '../../../../src/protocol/signing/statement.js';
+} from '../../../../src/consortium/consensus/certificate.js';
+import { statementDigest } from '../../../../src/consortium/signing/statement.js';
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../../src/crypto/encoding/error.js';
 import {
   type Block,
   type CertifiedBlock,
   digestOf,
   MAX_PAYLOADS,
-} from '../../../../src/replication/linear/block.js';
-import { type LinearKeys, votersOf } from '../../../../src/replication/linear/context.js';
+} from '../../../../src/replication/core/linear/block.js';
+import { type LinearKeys, votersOf } from '../../../../src/replication/core/linear/context.js';
 import {
   type BlockProposal,
   type HeightRound,
   type LinearMessage,
   linearCodecs,
-} from '../../../../src/replication/linear/messages.js';
-import { frameEngineMessage } from '../../../../src/replication/log/messages.js';
-import { encodeEntry } from '../../../../src/replication/operations/entry.js';
-import { BATCH_WINDOW, signBatch } from '../../../../src/replication/operations/operation.js';
-import { engineBytes, type OutboundMessage } from '../../../../src/sim/replication/adversary.js';
+} from '../../../../src/replication/core/linear/messages.js';
+import { frameEngineMessage } from '../../../../src/replication/core/log/messages.js';
+import { encodeEntry } from '../../../../src/replication/core/operations/entry.js';
+import { BATCH_WINDOW, signBatch } from '../../../../src/replication/core/operations/operation.js';
+import { engineBytes, type OutboundMessage } from '../../../../src/replication/sim/log/adversary.js';
 import type { CampaignAdversary, CampaignContext } from '../scenario.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 

@@ -4,16 +4,16 @@ import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.j
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
 import type { Random } from '../../../../src/protocol/local/random.js';
-import type { HostEffects } from '../../../../src/replication/host/hosted-replica.js';
-import type { Successor } from '../../../../src/replication/host/reconfiguration.js';
-import type { LogConfiguration } from '../../../../src/replication/operations/configuration.js';
-import type { ReplicaSetup } from '../../../../src/replication/setup.js';
-import { type AuditAnchor, anchorCodec } from '../../../../src/replication/state/layout.js';
+import type { HostEffects } from '../../../../src/replication/core/host/hosted-replica.js';
+import type { Successor } from '../../../../src/replication/core/host/reconfiguration.js';
+import type { LogConfiguration } from '../../../../src/replication/core/operations/configuration.js';
+import type { ReplicaSetup } from '../../../../src/replication/core/setup.js';
+import { type AuditAnchor, anchorCodec } from '../../../../src/replication/core/state/layout.js';
+import type { ReplicaBehavior } from '../../../../src/replication/sim/log/adversary.js';
+import type { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
+import { ReplicaNode, type ReplicaNodeOptions } from '../../../../src/replication/sim/log/replica-node.js';
 import type { CrashPoint } from '../../../../src/sim/hosts/process.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/sim/network/world.js';
-import type { ReplicaBehavior } from '../../../../src/sim/replication/adversary.js';
-import type { EngineChecker } from '../../../../src/sim/replication/engine-checker.js';
-import { ReplicaNode, type ReplicaNodeOptions } from '../../../../src/sim/replication/replica-node.js';
 import type { ManifestChecker } from './checker.js';
 
 /** One manifest of a run. */

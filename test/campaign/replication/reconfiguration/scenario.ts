@@ -1,5 +1,5 @@
 import { Random } from '../../../../src/protocol/local/random.js';
-import { membershipFault } from '../../../../src/replication/host/reconfiguration.js';
+import { membershipFault } from '../../../../src/replication/core/host/reconfiguration.js';
 import type { CrashPoint } from '../../../../src/sim/hosts/process.js';
 import type { CampaignEngine, ReplicationScenario } from '../scenario.js';
 

@@ -2,7 +2,7 @@ import { afterAll, expect, it } from 'vitest';
 import { decode } from '../../../../src/sources/readers/xlsx/decoder.js';
 import type { DecoderTask } from '../../../../src/sources/sandbox/open.js';
 import { SourceFile } from '../../../../src/sources/source-file.js';
-import type { SourceRow } from '../../../../src/sources/table/source-row.js';
+import type { SourceRow } from '../../../../src/sources/source-row.js';
 import { Folder } from '../../../cli/folder.js';
 import { sheetOf, writeWorkbook } from '../../forms.js';
 

@@ -1,15 +1,15 @@
 // One replica of the benchmark, with its bank's client: node replica.js ENGINE INDEX FOLDER PORT,PORT,PORT,PORT
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { type Clock, nodeClock } from '../../../../src/host/clock.js';
-import { ReplicaHost } from '../../../../src/node/replication/replica-host.js';
-import { SqliteStore } from '../../../../src/node/sqlite/index.js';
-import { tlsTransport } from '../../../../src/node/transport/tls.js';
-import { defaultSuite } from '../../../../src/protocol/signing/suite.js';
-import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
-import { type EngineName, replicaSetup } from '../../../../src/replication/setup.js';
-import { dryRunConsortium } from '../../../../src/sim/comparison/workload.js';
+import { tlsTransport } from '../../../../src/host/transport/tls.js';
+import type { StateMachine } from '../../../../src/replication/core/operations/state-machine.js';
+import { type EngineName, replicaSetup } from '../../../../src/replication/core/setup.js';
+import { ReplicaHost } from '../../../../src/replication/node/replica-host.js';
+import { SqliteStore } from '../../../../src/replication/node/sqlite/index.js';
+import { dryRunConsortium } from '../../../../src/replication/sim/comparison/workload.js';
 import { type Counts, driver, KEY_LENGTH, type Load, SERVERS } from './cluster.js';
 
 /** Asks for a report, after running the load if there is one. */

@@ -1,0 +1,401 @@
+/**
+ * Single-decision Byzantine consensus under partial synchrony, on opaque values of 32 bytes.
+ *
+ * The two voting phases, prepare and commit, and the view change in which a quorum reports its highest
+ * prepared value are those of PBFT (Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI 1999). As
+ * in HotStuff (Yin et al., "HotStuff: BFT Consensus with Linearity and Responsiveness", PODC 2019), the
+ * leader aggregates votes into quorum certificates, and liveness is left to a pacemaker. Unlike HotStuff,
+ * there is no third phase and no chaining, and timeouts go from every bank to every other, so a view change
+ * is quadratic.
+ *
+ * Three things are our own. A view has several slots, so that a leader can replace its proposal without a
+ * view change. A prepare vote can name an electorate, all of which must vote. With up to 32 banks, final
+ * votes (those after which an honest leader proposes no other value in the view) go to all banks, which saves
+ * two message delays.
+ *
+ * docs/explanation/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
+ */
+
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Manifest } from '../manifest/manifest.js';
+import { invariant } from '../signing/invariant.js';
+import type { Slot } from '../signing/slot.js';
+import type { Suite } from '../signing/suite.js';
+import {
+  type QuorumCertificate,
+  type Round,
+  type SignedBallot,
+  type TimeoutCertificate,
+  verifyCertificate,
+  verifyTimeoutCertificate,
+} from './certificate.js';
+import type {
+  CheckedProposal,
+  ConsensusApplication,
+  ConsensusLog,
+  ConsensusSender,
+  NewView,
+  Timeout,
+  TimerScheduler,
+} from './host.js';
+import {
+  CONSENSUS_TIMERS,
+  firstProposalTimeout,
+  LIMIT_TIMER,
+  NEW_VIEW_TIMER,
+  newViewTimeout,
+  PROGRESS_TIMER,
+  paceOf,
+  provingTimeIn,
+  RESEND_TIMER,
+  resendInterval,
+  slotTimeout,
+  TimeoutCollector,
+  VIEW_TIMERS,
+  viewLimit,
+} from './pacemaker.js';
+import type { Safety } from './safety.js';
+import { VoteCollector, VoteRouter, type VoteTally } from './voting.js';
+
+/**
+ * The consensus state machine of one epoch. It acts on certificates and changes views. {@link Safety} signs
+ * every vote, and {@link VoteRouter} sends and counts them.
+ */
+export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
+  #view = -1;
+  #justification: TimeoutCertificate | null = null;
+  #decision: QuorumCertificate | null = null;
+  /** A prepare certificate of this view whose value the application does not hold yet. */
+  #waiting: QuorumCertificate | null = null;
+  /** Milliseconds that the current view allows for proofs: none until it has a draft that requires them. */
+  #provingTime = 0;
+  /** Whether the overall time limit of the current view has already been extended by `#provingTime`. */
+  #limitPostponed = false;
+  readonly #voting: VoteRouter<V, A>;
+  readonly #timeouts: TimeoutCollector;
+
+  constructor(
+    private readonly deps: {
+      readonly manifest: Manifest;
+      readonly suite: Suite;
+      readonly epoch: number;
+      readonly self: number;
+      readonly sender: ConsensusSender<A>;
+      readonly timers: TimerScheduler;
+      readonly wal: ConsensusLog;
+      readonly safety: Safety;
+      readonly application: ConsensusApplication;
+    },
+  ) {
+    this.#voting = new VoteRouter(deps);
+    this.#timeouts = new TimeoutCollector(deps.manifest, deps.suite, deps.epoch);
+  }
+
+  /** The current view; −1 before the epoch starts. */
+  get view(): number {
+    return this.#view;
+  }
+
+  /** The commit certificate, once there is one. */
+  get decision(): QuorumCertificate | null {
+    return this.#decision;
+  }
+
+  /**
+   * The timeout certificate of the previous view, preferably the one that the leader sent; null in view 0.
+   */
+  get justification(): TimeoutCertificate | null {
+    return this.#justification;
+  }
+
+  /** This bank's prepare certificate of the current view, if it has one. It forbids votes for other values. */
+  get lock(): QuorumCertificate | null {
+    const { lock } = this.deps.safety;
+    return lock?.slot.view === this.#view ? lock : null;
+  }
+
+  /**
+   * Enters view 0, or the view that the bank was in before a restart. If it had abandoned that view, it waits
+   * for a timeout certificate.
+   */
+  start(): void {
+    const { abandoned, entered } = this.deps.safety;
+    if (entered && entered.view >= abandoned) this.#enter(entered.view + 1, entered);
+    else if (abandoned < 0) this.#enter(0, null);
+    if (abandoned >= 0) this.#scheduleResend();
+  }
+
+  /**
+   * Whether this bank, as the leader, has certified a proposal in the current view. It must then propose
+   * nothing more in that view: a bank that voted for a later slot could no longer cast a commit vote for this
+   * one.
+   */
+  get certified(): boolean {
+    return this.#voting.hasCertified(this.#view);
+  }
+
+  /**
+   * Leader only: starts counting prepare votes for a slot of the current view, and stops counting for
+   * earlier slots. A Byzantine bank could otherwise delay its vote until some banks have voted for the new
+   * proposal, and get the rest locked on the old one.
+   */
+  propose(slot: Slot, tally: VoteTally<V>): void {
+    this.#voting.propose(slot, tally);
+  }
+
+  /**
+   * Leader only: starts counting prepare votes for a value that was attested or prepared before. Any quorum
+   * certifies it.
+   */
+  proposeValue(slot: Slot, value: Uint8Array): void {
+    const { manifest, suite, epoch } = this.deps;
+    this.propose(slot, new VoteCollector(manifest, suite, { phase: 'prepare', epoch, slot, value }));
+  }
+
+  /** Called when the application has verified the new-view message of the current view. */
+  onLeaderAlive(): void {
+    this.deps.timers.timer(NEW_VIEW_TIMER, null);
+  }
+
+  /**
+   * Restarts the progress timer after a new proposal in the current view. The overall limit of the view still
+   * applies, so a leader cannot keep its view by proposing again and again.
+   * @param requiresProofs whether the proposal is a draft that requires proofs. From then on, `provingTime`
+   * is added to every slot's timeout, and once to the view's limit.
+   */
+  extend(requiresProofs = false): void {
+    const { manifest, timers, safety } = this.deps;
+    if (this.#decision || safety.abandoned >= this.#view) return;
+    if (requiresProofs) this.#provingTime = provingTimeIn(manifest, this.#view);
+    timers.timer(PROGRESS_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
+  }
+
+  /** Casts a prepare vote if the safety rules allow it, and returns whether it did. */
+  vote({ ballot, attachment, validated: vouched, final = false }: CheckedProposal<A>): boolean {
+    if (this.#decision || ballot.slot.view !== this.#view) return false;
+    const signature = this.deps.safety.prepare(ballot, this.#justification, vouched);
+    if (typeof signature === 'string') return false;
+    this.#voting.cast({ ...ballot, signature }, attachment, final);
+    return true;
+  }
+
+  /**
+   * Whether votes in this phase and slot still count: those of the current view, and commit votes of the
+   * previous one. All banks may have cast their commit votes just before they timed out, and the leader may
+   * have moved on when those arrive.
+   */
+  counts({ phase, slot }: Round): boolean {
+    return slot.view === this.#view || (phase === 'commit' && slot.view === this.#view - 1);
+  }
+
+  /** Counts a vote. */
+  onVote(from: number, vote: V): void {
+    if (this.#decision) return;
+    const certificate = this.#voting.count(from, vote);
+    if (certificate) this.#onVerified(certificate);
+  }
+
+  /** Verifies and handles a certificate. Returns false if it is invalid. */
+  onCertificate(certificate: QuorumCertificate, from?: number): boolean {
+    if (this.#decision || certificate.epoch !== this.deps.epoch) return true;
+    if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;
+    this.#onVerified(certificate, from);
+    return true;
+  }
+
+  /**
+   * Retries a commit vote that was waiting for the contents of its value. The application calls it when it
+   * has obtained new contents.
+   */
+  recheck(): void {
+    if (this.#waiting) this.#onPrepared(this.#waiting);
+  }
+
+  /** Handles an expired timer. Returns false if it is not a timer of consensus. */
+  onTimer(id: string): boolean {
+    if (id === LIMIT_TIMER && this.#provingTime > 0 && !this.#limitPostponed) {
+      this.#limitPostponed = true;
+      this.deps.timers.timer(LIMIT_TIMER, this.#provingTime);
+    } else if (VIEW_TIMERS.includes(id)) this.abandon();
+    else if (id === RESEND_TIMER) this.#resendTimeout();
+    else return false;
+    return true;
+  }
+
+  /**
+   * Abandons the current view, which is always safe. Returns false if it was already abandoned or a value is
+   * decided.
+   */
+  abandon(): boolean {
+    const view = Math.max(this.#view, 0);
+    if (this.#decision || this.deps.safety.abandoned >= view) return false;
+    for (const timer of VIEW_TIMERS) this.deps.timers.timer(timer, null);
+    this.#giveUp(view);
+    return true;
+  }
+
+  /** Handles another bank's timeout. Returns false if a certificate in it is invalid or does not fit it. */
+  onTimeout(from: number, timeout: Timeout): boolean {
+    if (this.#decision) {
+      this.deps.sender.certificate(this.#decision, from);
+      return true;
+    }
+    const { certificate } = timeout;
+    if (certificate) {
+      const { phase, epoch, slot } = certificate;
+      // The timeout's signature covers this certificate's slot. If an invalid certificate were accepted, a
+      // Byzantine bank could claim a high slot and invalidate every timeout certificate that includes its
+      // timeout, without being detected.
+      if (phase !== 'prepare' || epoch !== this.deps.epoch || slot.view > timeout.view) return false;
+      if (!this.onCertificate(certificate)) return false;
+    }
+    const { justification } = timeout;
+    if (justification && justification.view >= this.#view && !this.onJustification(justification))
+      return false;
+    this.#timeouts.add(from, timeout);
+    const joinable = this.#timeouts.joinable;
+    if (joinable >= this.#view && this.deps.safety.abandoned < joinable) this.#giveUp(joinable);
+    if (timeout.view >= this.#view) {
+      const proof = this.#timeouts.certify(timeout.view);
+      if (proof) this.#enter(timeout.view + 1, proof);
+    }
+    return true;
+  }
+
+  /**
+   * Handles a new-view message, whose timeout certificate takes this bank into that view if it is behind.
+   * Returns a refusal code, or null if the message is valid or merely late. The application checks the rest
+   * of the message.
+   */
+  onNewView(from: number, { view, justification }: NewView): string | null {
+    if (from !== this.deps.application.leader(view)) return 'not-the-leader';
+    if (view < this.#view || this.#decision) return null;
+    if ((view === 0) !== (justification === null)) return 'unjustified';
+    // The same view may be announced again with a different justification, for example through a bank to
+    // which the leader sent another one. That justification counts too.
+    const known = this.#justification;
+    const isNew = justification && !(known && equalBytes(known.signature, justification.signature));
+    if (isNew && (justification.view !== view - 1 || !this.onJustification(justification)))
+      return 'unjustified';
+    return null;
+  }
+
+  /**
+   * Verifies and adopts a timeout certificate, and returns whether it is valid. It replaces the one that this
+   * bank has for the same view. Two quorums of timeouts may report different highest certificates; either is
+   * safe to follow, but a leader could not satisfy banks that insist on different ones.
+   */
+  onJustification(proof: TimeoutCertificate): boolean {
+    if (proof.epoch !== this.deps.epoch || proof.view < this.#view - 1) return false;
+    if (!verifyTimeoutCertificate(this.deps.manifest, this.deps.suite, proof)) return false;
+    if (this.#decision) return true;
+    if (proof.view >= this.#view) this.#enter(proof.view + 1, proof);
+    else {
+      this.#justification = proof;
+      if (proof.certificate) this.#learn(proof.certificate);
+    }
+    return true;
+  }
+
+  #enter(view: number, justification: TimeoutCertificate | null): void {
+    if (view <= this.#view) return;
+    invariant(
+      (view === 0) === (justification === null),
+      'a view above 0 is entered with a timeout certificate',
+    );
+    this.#view = view;
+    this.#justification = justification;
+    this.#voting.retain((round) => this.counts(round));
+    this.#waiting = null;
+    this.#provingTime = 0;
+    this.#limitPostponed = false;
+    const pace = paceOf(this.deps.manifest);
+    this.deps.timers.timer(NEW_VIEW_TIMER, newViewTimeout(pace, view));
+    this.deps.timers.timer(LIMIT_TIMER, viewLimit(pace, view));
+    this.deps.timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
+    if (justification) this.deps.safety.enter(justification);
+    if (justification?.certificate) this.#learn(justification.certificate);
+    // A bank that enters on a timeout certificate from another bank must still send its own timeout for the
+    // previous view: the others may be one timeout short of a quorum, and this bank cannot sign it once it
+    // abandons this view. The timeout carries that certificate, because without it some banks would enter Δ
+    // later, a delay that Byzantine banks could cause in every view.
+    if (this.deps.safety.abandoned < view - 1) this.#giveUp(view - 1, justification);
+    else if (justification) this.#resendTimeout();
+    this.deps.application.enteredView(view, justification);
+  }
+
+  #onVerified(certificate: QuorumCertificate, from?: number): void {
+    if (this.counts(certificate)) this.#voting.relay(certificate, from);
+    if (certificate.phase === 'commit') this.#decide(certificate);
+    else this.#onPrepared(certificate);
+  }
+
+  #onPrepared(certificate: QuorumCertificate): void {
+    const { application, safety } = this.deps;
+    if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {
+      this.#learn(certificate);
+      return;
+    }
+    application.prepared(certificate);
+    if (!application.holds(certificate.value)) {
+      this.#waiting = certificate;
+      return;
+    }
+    this.#waiting = null;
+    const signature = safety.commit(certificate);
+    if (typeof signature === 'string') return;
+    const { epoch, slot, value } = certificate;
+    const ballot = { phase: 'commit', epoch, slot, value, electorate: null } as const;
+    this.#voting.cast({ ...ballot, signature }, null, true);
+  }
+
+  /** Records a prepare certificate for which this bank can no longer cast a commit vote. */
+  #learn(certificate: QuorumCertificate): void {
+    this.deps.safety.updateLock(certificate);
+    this.deps.application.prepared(certificate);
+  }
+
+  #decide(certificate: QuorumCertificate): void {
+    invariant(this.#decision === null, 'an epoch is decided once');
+    invariant(certificate.phase === 'commit', 'only commit votes decide');
+    this.#decision = certificate;
+    this.#voting.retain(() => false);
+    for (const timer of CONSENSUS_TIMERS) this.deps.timers.timer(timer, null);
+    this.deps.wal.write({ type: 'committed', certificate });
+    this.deps.application.decided(certificate);
+  }
+
+  #giveUp(view: number, justification: TimeoutCertificate | null = null): void {
+    const signature = this.deps.safety.abandon(view);
+    if (typeof signature === 'string') return;
+    this.#sendTimeout(view, signature, justification);
+    this.#scheduleResend();
+  }
+
+  /**
+   * Sends the last timeout again, because it may have been lost or its receiver may have restarted. The
+   * interval does not grow with the view, so all banks are in the same view soon after the network heals.
+   */
+  #resendTimeout(): void {
+    if (this.#decision) return;
+    this.#scheduleResend();
+    const { safety, epoch, wal } = this.deps;
+    const view = safety.abandoned;
+    const statement = { type: 'timeout', epoch, slot: { view, index: 0 } } as const;
+    const body = wal.signed(statement);
+    if (!body) return;
+    // After a restart, fall back to the logged justification: what this bank sent for the previous view may
+    // have been lost, and is not sent again.
+    const justification = this.#justification ?? safety.entered;
+    this.#sendTimeout(view, wal.signVote({ ...statement, body }), justification);
+  }
+
+  #sendTimeout(view: number, signature: Uint8Array, justification: TimeoutCertificate | null): void {
+    const { sender, epoch, safety } = this.deps;
+    sender.timeout({ epoch, view, certificate: safety.reported, justification, signature });
+  }
+
+  #scheduleResend(): void {
+    this.deps.timers.timer(RESEND_TIMER, resendInterval(this.deps.manifest.parameters.delta));
+  }
+}

@@ -1,0 +1,220 @@
+/** The JSON file of a manifest, and the checks that all documents with canonical bytes and a summary share. */
+
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { SchemaPartition } from '../../data/schema/key-range.js';
+import type { SignatureSuite } from '../signing/suite.js';
+import { Manifest } from './manifest.js';
+import type { Profile } from './parameters.js';
+import { type ProofTermsSummary, proofTermsSummary } from './proof-terms.js';
+
+/**
+ * The reasons to refuse the JSON document of a manifest, seal or decision, apart from a failed verification.
+ */
+export type DocumentError =
+  /** The JSON is not a document of this kind, for the given reason. */
+  | {
+      readonly code: 'DOCUMENT_MALFORMED';
+      readonly document:
+        | 'manifest'
+        | 'seal'
+        | 'decision'
+        | 'period-seal'
+        | 'match-receipt'
+        | 'reconfiguration';
+      readonly reason: string;
+    }
+  /** A member of the summary disagrees with the canonical bytes. */
+  | {
+      readonly code: 'DOCUMENT_SUMMARY_MISMATCH';
+      readonly document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt';
+      readonly field: string;
+    };
+
+/**
+ * A manifest as JSON, as in `manifest.json`. `canonical` is the manifest itself, and every other member is a summary
+ * for people. A document whose summary disagrees with its bytes is refused when it is read.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export interface ManifestDocument {
+  /** The kind of document. */
+  readonly format: 'concordat-manifest';
+  /** The version of the format. */
+  readonly version: 1;
+  /** The name of the consortium. */
+  readonly name: string;
+  /**
+   * The digest of the manifest, as 64 hexadecimal digits. Every signature in the consortium is bound to it.
+   */
+  readonly consortiumId: string;
+  /** The number f of Byzantine banks that the consortium tolerates. */
+  readonly faults: number;
+  /** The quorum size, q = ⌈(n + f + 1)/2⌉. */
+  readonly quorum: number;
+  /** The privacy profile. */
+  readonly profile: Profile;
+  /** The name, version and digest (64 hexadecimal digits) of the schema. */
+  readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
+  /** The range of keys that the seals cover. Omitted for a whole table. */
+  readonly partition?: SchemaPartition;
+  /** The protocol parameters, under the names that `ProtocolParameters` uses. */
+  readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
+  /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
+  readonly dryRun: boolean;
+  /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
+  readonly proofs?: ProofTermsSummary;
+  /**
+   * The OPRF terms: `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey`. Omitted under
+   * the `shared` profile.
+   */
+  readonly oprf?: Readonly<Record<string, number | string>>;
+  /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
+  readonly roles?: Readonly<Record<string, readonly string[]>>;
+  /**
+   * The banks' names and hexadecimal public keys, in manifest order. The proofs of possession are in
+   * `canonical`.
+   */
+  readonly banks: readonly Readonly<Record<'id' | 'bls' | 'identity' | 'vrf' | 'x25519', string>>[];
+  /** The canonical encoding of the manifest's body and signatures, in hexadecimal. */
+  readonly canonical: string;
+}
+
+/**
+ * Returns the JSON document of a manifest, which {@link loadManifest} and `verifySeal` read. It holds no secret.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export function manifestDocument(manifest: Manifest): ManifestDocument {
+  const { oprf } = manifest;
+  return {
+    format: 'concordat-manifest',
+    version: 1,
+    name: manifest.body.name,
+    consortiumId: toHex(manifest.consortiumId),
+    faults: manifest.faults,
+    quorum: manifest.quorum,
+    profile: manifest.profile,
+    schema: {
+      name: manifest.schema.name,
+      version: manifest.schema.version,
+      digest: toHex(manifest.schema.digest),
+    },
+    ...(manifest.schema.partition && { partition: manifest.schema.partition }),
+    parameters: { ...manifest.parameters },
+    dryRun: manifest.dryRun,
+    ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
+    ...(oprf && {
+      oprf: {
+        version: oprf.version,
+        budget: oprf.budget,
+        allowance: oprf.allowance,
+        period: oprf.period,
+        publicKey: toHex(oprf.commitments[0]!),
+      },
+    }),
+    ...(manifest.body.roles && {
+      roles: Object.fromEntries(
+        manifest.body.roles.map(({ name, banks }) => [name, banks.map((bank) => manifest.banks[bank]!.id)]),
+      ),
+    }),
+    banks: manifest.banks.map((bank) => ({
+      id: bank.id,
+      bls: toHex(bank.bls),
+      identity: toHex(bank.identity),
+      vrf: toHex(bank.vrf),
+      x25519: toHex(bank.x25519),
+    })),
+    canonical: toHex(manifest.encode()),
+  };
+}
+
+/**
+ * Reads and verifies a manifest document.
+ * @param document parsed JSON of any shape
+ * @throws {@link DocumentError}, an encoding error, or the errors of {@link Manifest.assemble}
+ */
+export function readManifest(document: unknown, suite: SignatureSuite): Manifest {
+  const canonical = canonicalBytes('manifest', document);
+  const manifest = Manifest.decode(canonical, suite);
+  expectSummary('manifest', document, manifestDocument(manifest));
+  return manifest;
+}
+
+/**
+ * The maximum length of `canonical`: 32 MiB, far more than any manifest or seal needs, and still cheap to
+ * decode.
+ */
+const MAX_CANONICAL = 1 << 25;
+
+/** Returns the reason why `json` is not a parsed document of this kind, or null if its `format` says that it is. */
+export function formatProblem(document: string, json: unknown): string | null {
+  if (typeof json === 'string') return 'it is a string; pass the result of JSON.parse';
+  if (ArrayBuffer.isView(json)) return 'it is bytes; pass the result of JSON.parse';
+  if (json instanceof Promise) return 'it is a promise; await it';
+  if (typeof json !== 'object' || json === null) return 'not a JSON object';
+  const { format } = json as Record<string, unknown>;
+  if (format === `concordat-${document}`) return null;
+  const found = typeof format === 'string' ? `is ${JSON.stringify(format.slice(0, 40))}, not` : 'is not';
+  return `"format" ${found} "concordat-${document}"`;
+}
+
+/** Checks a document's format and version, and returns its canonical bytes. */
+export function canonicalBytes(
+  document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt',
+  json: unknown,
+): Uint8Array {
+  const malformed = (reason: string): never => {
+    throw new ConcordatError<DocumentError>(
+      { code: 'DOCUMENT_MALFORMED', document, reason },
+      `this is not a ${document}: ${reason}`,
+    );
+  };
+  const problem = formatProblem(document, json);
+  if (problem) return malformed(problem);
+  const { version, canonical } = json as Record<string, unknown>;
+  if (version !== 1) return malformed('"version" is not 1');
+  if (typeof canonical !== 'string') return malformed('"canonical" is not text');
+  if (canonical.length > MAX_CANONICAL) return malformed('"canonical" is too long');
+  return fromHex(canonical, 'canonical');
+}
+
+/**
+ * Checks that a document's summary is exactly the expected one. People read the summary, so a wrong or extra
+ * member would mislead.
+ */
+export function expectSummary(
+  document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt',
+  json: unknown,
+  expected: object,
+): void {
+  for (const [field, value] of Object.entries(expected))
+    if (!matchesJson((json as Record<string, unknown>)[field], value))
+      throw new ConcordatError<DocumentError>(
+        { code: 'DOCUMENT_SUMMARY_MISMATCH', document, field },
+        `"${field}" of the ${document} does not fit its canonical bytes`,
+      );
+  for (const field of Object.keys(json as object))
+    if (!Object.hasOwn(expected, field))
+      throw new ConcordatError<DocumentError>(
+        { code: 'DOCUMENT_SUMMARY_MISMATCH', document, field },
+        `"${field}" of the ${document} is not among its canonical bytes`,
+      );
+}
+
+/**
+ * Returns whether a JSON value equals `expected`, ignoring the order of members. It recurses no deeper than
+ * `expected` is nested.
+ */
+export function matchesJson(json: unknown, expected: unknown): boolean {
+  if (typeof expected !== 'object' || expected === null) return json === expected;
+  if (typeof json !== 'object' || json === null || Array.isArray(json) !== Array.isArray(expected))
+    return false;
+  const fields = Object.entries(expected);
+  return (
+    Object.keys(json).length === fields.length &&
+    fields.every(([field, value]) => matchesJson((json as Record<string, unknown>)[field], value))
+  );
+}

@@ -1,0 +1,449 @@
+/**
+ * The manifest: the signed configuration of a consortium, with its banks, their keys, f, the schema and the
+ * parameters. The rest of this folder has the parts of a manifest, the setup that creates one, and the state
+ * that carries over from epoch to epoch (the chain).
+ */
+
+import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
+import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import {
+  bool,
+  bytes,
+  type Codec,
+  decode,
+  encode,
+  fixed,
+  list,
+  nullable,
+  struct,
+  text,
+  u16,
+} from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { BankPublicKeys } from '../../crypto/keys/keys.js';
+import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
+import { PROTOCOL_VERSION } from '../signing/statement.js';
+import type { IdentityScheme } from '../signing/suite.js';
+import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from './oprf-terms.js';
+import {
+  MAX_BANKS_VOTING_TO_ALL,
+  type Profile,
+  type ProtocolParameters,
+  parameterFault,
+  parametersCodec,
+  type StatisticsMode,
+  type VoteRoute,
+} from './parameters.js';
+import { defaultDisclosureRateLimit } from './payload-size.js';
+import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
+import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
+import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
+import { type Role, rolesCodec } from './roles.js';
+
+/** The reasons why a manifest is refused. */
+export type ManifestError =
+  /** Two banks have the same `what`; `bank` is the second of them. */
+  | { readonly code: 'MANIFEST_DUPLICATE'; readonly what: string; readonly bank: string }
+  /** The bank's key `what` is not a valid public key. */
+  | {
+      readonly code: 'MANIFEST_KEY_INVALID';
+      readonly bank: string;
+      readonly what: EdwardsKeyName;
+      readonly reason: KeyFault;
+    }
+  /** The BLS keys of two banks are K and −K, which cancel out in an aggregate; `bank` is the second of them. */
+  | { readonly code: 'MANIFEST_KEYS_CANCEL'; readonly bank: string; readonly other: string }
+  /** The bank's share of the genesis seed is not the one it committed to. */
+  | { readonly code: 'MANIFEST_REVEAL_MISMATCH'; readonly bank: string }
+  /** The bank did not sign this body. */
+  | { readonly code: 'MANIFEST_SIGNATURE_INVALID'; readonly bank: string }
+  /**
+   * A parameter is out of range, an id is empty, the version is wrong, or there is not exactly one signature
+   * for each bank.
+   */
+  | { readonly code: 'MANIFEST_MALFORMED'; readonly reason: string };
+
+/** The names of a bank's keys on curve25519. */
+export type EdwardsKeyName = 'identity' | 'vrf' | 'x25519';
+
+/**
+ * One bank's name and public keys in a manifest.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export interface BankEntry extends BankPublicKeys {
+  /** The bank's name, unique in the consortium, 1 to 64 bytes. */
+  readonly id: string;
+  /** @internal The commitment to the bank's share of the genesis seed, 32 bytes. It is made before any share is known. */
+  readonly genesisCommitment: Uint8Array;
+  /** @internal The share itself, 32 bytes. It is revealed once all commitments are fixed. */
+  readonly genesisShare: Uint8Array;
+}
+
+/** The signed contents of a manifest. */
+export interface ManifestBody {
+  /** The name of the consortium. */
+  readonly name: string;
+  /** f, the number of Byzantine banks that are tolerated: n ≥ 3f + 1. */
+  readonly faults: number;
+  /**
+   * The schema of the records, with the rules that resolve disputes. It has no fields if the consortium has no
+   * table: see {@link Manifest.hasTable}.
+   */
+  readonly schema: Schema;
+  /** The protocol parameters. */
+  readonly parameters: ProtocolParameters;
+  /**
+   * Whether one process made every bank's keys, as in a simulation; false by default. See
+   * {@link Manifest.dryRun}.
+   */
+  readonly dryRun?: boolean;
+  /** The banks. A bank's position in this list is its index everywhere. */
+  readonly banks: readonly BankEntry[];
+  /**
+   * The roles that restrict who may submit replicated operations, ascending by name. Without roles, every
+   * bank may submit any.
+   */
+  readonly roles?: readonly Role[] | undefined;
+  /** The terms for proofs of statistics. Present for `proofs: required`, and omitted for `proofs: none`. */
+  readonly proofs?: ProofTerms | undefined;
+  /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
+  readonly oprf?: OprfTerms | undefined;
+}
+
+/** A body in its encoded form: with the protocol version, and with defaults filled in. */
+type SignedBody = ManifestBody & { readonly protocol: number; readonly dryRun: boolean };
+
+/** The size of the largest consortium. Dispersal supports at most this many receivers. */
+export const MAX_BANKS = 256;
+
+/** A nullable field on the wire whose absence is `undefined` in memory. */
+function optional<T>(item: Codec<T>): Codec<T | undefined> {
+  const codec = nullable(item);
+  return {
+    write: (writer, value) => codec.write(writer, value ?? null),
+    read: (reader) => codec.read(reader) ?? undefined,
+  };
+}
+
+const bankCodec = struct<BankEntry>({
+  id: text(64, 'bank id'),
+  bls: fixed(48, 'bls'),
+  possession: fixed(96, 'possession'),
+  identity: fixed(32, 'identity'),
+  vrf: fixed(32, 'vrf'),
+  x25519: fixed(32, 'x25519'),
+  genesisCommitment: fixed(32, 'genesis commitment'),
+  genesisShare: fixed(32, 'genesis share'),
+});
+
+const bodyCodec = struct<Required<SignedBody>>({
+  protocol: u16,
+  name: text(256, 'name'),
+  faults: u16,
+  schema: optionalSchemaCodec,
+  parameters: parametersCodec,
+  dryRun: bool,
+  banks: list(bankCodec, MAX_BANKS, 'banks'),
+  roles: optional(rolesCodec),
+  proofs: optional(proofTermsCodec),
+  oprf: optional(oprfTermsCodec),
+}) as Codec<SignedBody>;
+
+const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
+  body: bytes(1 << 22, 'manifest body'),
+  signatures: list(fixed(64, 'signature'), MAX_BANKS, 'signatures'),
+});
+
+/**
+ * Returns the commitment that a bank publishes to its share of the genesis seed, before it sees any other
+ * share.
+ */
+export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
+  return hash('genesis-commit', utf8(id), share);
+}
+
+const encodeBody = (body: ManifestBody): Uint8Array =>
+  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, dryRun: body.dryRun ?? false });
+
+/** Returns the digest of a manifest's canonical bytes, which every bank signs with its Ed25519 key. */
+export function manifestDigest(body: ManifestBody): Uint8Array {
+  return hash('manifest', encodeBody(body));
+}
+
+/**
+ * The configuration of a consortium, signed by all its banks: their names and public keys, the number f of Byzantine
+ * banks to tolerate, the schema and the parameters. Every instance has been verified. Get one from
+ * {@link loadManifest} or {@link ManifestSetup}, and store it with {@link manifestDocument}.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export class Manifest {
+  /** n, the number of banks. */
+  readonly size: number;
+  /** f, the number of Byzantine banks that are tolerated. */
+  readonly faults: number;
+  /** The size of a quorum: q = ⌈(n + f + 1)/2⌉. */
+  readonly quorum: number;
+  /** @internal The number of banks that are asked to sign the result: 3f + 1. */
+  readonly executors: number;
+  /** @internal The number of result votes in a seal: 2f + 1. */
+  readonly sealQuorum: number;
+  /** The SHA-256 digest of the signed body. Every signed statement includes it. */
+  readonly consortiumId: Uint8Array;
+  /** @internal The seed of epoch 0, derived from all banks' shares. */
+  readonly genesisSeed: Uint8Array;
+
+  private constructor(
+    /** @internal The contents that the banks signed. */
+    readonly body: ManifestBody,
+    /** @internal Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
+    readonly signatures: readonly Uint8Array[],
+    /** @internal The banks' BLS keys, each with a verified proof of possession. */
+    readonly keys: readonly ProvenKey[],
+  ) {
+    this.size = body.banks.length;
+    this.faults = body.faults;
+    this.quorum = quorum(this.size, this.faults);
+    this.executors = executorCount(this.faults);
+    this.sealQuorum = sealQuorum(this.faults);
+    this.consortiumId = manifestDigest(body);
+    this.genesisSeed = hash('genesis-seed', ...body.banks.map((bank) => bank.genesisShare));
+  }
+
+  /** The name of the consortium. */
+  get name(): string {
+    return this.body.name;
+  }
+
+  /** The schema of the records. */
+  get schema(): Schema {
+    return this.body.schema;
+  }
+
+  /**
+   * Whether the consortium reconciles a table. One that was proposed without a schema has no epochs: it only
+   * replicates operations and takes decisions.
+   */
+  get hasTable(): boolean {
+    return isTable(this.schema);
+  }
+
+  /** The banks. A bank's position in this list is its index everywhere. */
+  get banks(): readonly BankEntry[] {
+    return this.body.banks;
+  }
+
+  /** The protocol parameters. */
+  get parameters(): ProtocolParameters {
+    return this.body.parameters;
+  }
+
+  /**
+   * Whether the manifest is marked as a dry run: one process had every bank's keys, so its seals prove
+   * nothing to others. All signatures cover the mark. Its absence does not prove that the banks are
+   * independent, because whoever makes all keys can omit it; trust a manifest only if you trust its source.
+   */
+  get dryRun(): boolean {
+    return this.body.dryRun ?? false;
+  }
+
+  /**
+   * @internal Verifies a manifest's body and all signatures.
+   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of
+   * `Bls.proveKey` with the name of the bank as `bank`.
+   */
+  static assemble(
+    body: ManifestBody,
+    signatures: readonly Uint8Array[],
+    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
+  ): Manifest {
+    expectTolerance(body.banks.length, body.faults);
+    const fault =
+      parameterFault(body.parameters) ??
+      proofTermsFault(body) ??
+      profileFault(profileOf(body), body.faults) ??
+      oprfTermsFault(body.oprf, body.faults);
+    if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
+    expectNoHashPartition(profileOf(body), body.schema);
+    for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
+      expectDistinct(body.banks, what);
+    const cancelling = cancellingKeys(body.banks);
+    if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
+    for (const bank of body.banks) {
+      if (bank.id.length === 0) refuse({ code: 'MANIFEST_MALFORMED', reason: 'empty bank id' });
+      if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
+        refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
+    }
+    if (body.roles?.length === 0)
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'its list of roles is empty: leave the list out' });
+    if (body.roles?.some(({ banks }) => banks.some((bank) => bank >= body.banks.length)))
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role names a bank that does not exist' });
+    const digest = manifestDigest(body);
+    if (signatures.length !== body.banks.length)
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'it needs exactly one signature from each bank' });
+    body.banks.forEach((bank, i) => {
+      // Check the key first: the signature would also fail under an invalid key, but with a less helpful
+      // error.
+      expectKey(bank, 'identity');
+      if (!suite.identity.verify(bank.identity, digest, signatures[i]!))
+        refuse({ code: 'MANIFEST_SIGNATURE_INVALID', bank: bank.id });
+    });
+    for (const bank of body.banks) {
+      expectKey(bank, 'vrf');
+      expectKey(bank, 'x25519');
+    }
+    // This is by far the most expensive check, so it runs last and only for a manifest that the banks signed.
+    return new Manifest(body, signatures, provenKeys(body.banks, suite.bls));
+  }
+
+  /** @internal Returns the canonical bytes of the manifest with its signatures. */
+  encode(): Uint8Array {
+    return encode(signedCodec, { body: encodeBody(this.body), signatures: [...this.signatures] });
+  }
+
+  /**
+   * @internal Decodes and checks a manifest.
+   * @throws as {@link Manifest.assemble}, or an encoding error.
+   */
+  static decode(
+    encoded: Uint8Array,
+    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
+  ): Manifest {
+    const { body, signatures } = decode(signedCodec, encoded);
+    // Check the version first, because other versions encode the rest differently.
+    const protocol = decode(u16, body.subarray(0, 2));
+    if (protocol !== PROTOCOL_VERSION)
+      refuse({
+        code: 'MANIFEST_MALFORMED',
+        reason: `it is of protocol version ${protocol}, and this software has version ${PROTOCOL_VERSION}`,
+      });
+    const { protocol: _, ...rest } = decode(bodyCodec, body);
+    return Manifest.assemble(rest, signatures, suite);
+  }
+
+  /** @internal The statistics mode in effect. It is `none` if the schema has no numeric columns. */
+  get statistics(): StatisticsMode {
+    return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
+  }
+
+  /** @internal The terms under which statistics are proven; null for `proofs: none`. */
+  get proofs(): ProofTerms | null {
+    return this.body.proofs ?? null;
+  }
+
+  /** @internal The OPRF key and its budgets; null under the `shared` profile. */
+  get oprf(): OprfTerms | null {
+    return this.body.oprf ?? null;
+  }
+
+  /**
+   * @internal The disclosure rate limit in effect, in records for each bank and epoch: see {@link ProtocolParameters.disclosureRateLimit}.
+   */
+  get disclosureRateLimit(): number {
+    return this.parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(this.schema);
+  }
+
+  /** The privacy profile. */
+  get profile(): Profile {
+    return profileOf(this.body);
+  }
+
+  /**
+   * @internal The recipients of the votes for a view's last proposal: all banks in a consortium of up to 32, otherwise
+   * only the leader.
+   */
+  get votes(): VoteRoute {
+    return this.size <= MAX_BANKS_VOTING_TO_ALL ? 'all' : 'leader';
+  }
+
+  /** Returns the index of the bank with this name, or −1. */
+  indexOf(id: string): number {
+    return this.banks.findIndex((bank) => bank.id === id);
+  }
+}
+
+function expectDistinct(
+  banks: readonly BankEntry[],
+  what: 'id' | 'bls' | 'identity' | 'vrf' | 'x25519' | 'genesisShare',
+): void {
+  const seen = new Set<string>();
+  for (const bank of banks) {
+    const value = bank[what];
+    const key = typeof value === 'string' ? value : toHex(value);
+    if (seen.has(key)) refuse({ code: 'MANIFEST_DUPLICATE', what, bank: bank.id });
+    seen.add(key);
+  }
+}
+
+/** Returns the defect of one of a bank's keys on curve25519, or null if it is valid. */
+export const keyFault = (bank: Pick<BankEntry, EdwardsKeyName>, what: EdwardsKeyName): KeyFault | null =>
+  what === 'x25519' ? montgomeryKeyFault(bank.x25519) : edwardsKeyFault(bank[what]);
+
+function expectKey(bank: BankEntry, what: EdwardsKeyName): void {
+  const reason = keyFault(bank, what);
+  if (reason !== null) refuse({ code: 'MANIFEST_KEY_INVALID', bank: bank.id, what, reason });
+}
+
+/**
+ * Finds two banks whose BLS keys are K and −K, or returns null. Whoever knows the secret of one knows that of
+ * the other, so both proofs of possession are valid. The two banks could then be added to the signers of any
+ * aggregate without having signed.
+ *
+ * The compressed keys differ in one bit, the sign of y (0x20 of the first byte). Relations among more than
+ * two keys are not searched for: there are too many, and they affect only banks that made their keys
+ * together.
+ */
+export function cancellingKeys(
+  banks: readonly Pick<BankEntry, 'id' | 'bls'>[],
+): { readonly bank: string; readonly other: string } | null {
+  const owners = new Map<string, string>();
+  for (const { id, bls } of banks) {
+    const abscissa = toHex(bls.map((byte, i) => (i === 0 ? byte & ~0x20 : byte)));
+    const other = owners.get(abscissa);
+    if (other !== undefined) return { bank: id, other };
+    owners.set(abscissa, id);
+  }
+  return null;
+}
+
+/** Verifies the proofs of possession of the banks' BLS keys, and names the bank at fault in any error. */
+function provenKeys(banks: readonly BankEntry[], bls: Bls): ProvenKey[] {
+  try {
+    return bls.proveKeys(banks.map((bank) => ({ publicKey: bank.bls, possession: bank.possession })));
+  } catch (error) {
+    if (!(error instanceof ConcordatError) || error.detail.index === undefined) throw error;
+    const { index, ...detail } = error.detail;
+    const bank = banks[index]!.id;
+    throw new ConcordatError(
+      { ...detail, bank },
+      `manifest refused: the BLS key of ${bank}: ${error.message}`,
+    );
+  }
+}
+
+function refuse(detail: ManifestError): never {
+  throw new ConcordatError<ManifestError>(detail, `manifest refused: ${describe(detail)}`);
+}
+
+function describe(detail: ManifestError): string {
+  switch (detail.code) {
+    case 'MANIFEST_MALFORMED':
+      return detail.reason;
+    case 'MANIFEST_DUPLICATE':
+      return `${detail.bank} has the same ${detail.what} as another bank`;
+    case 'MANIFEST_KEYS_CANCEL':
+      return `the BLS keys of ${detail.bank} and ${detail.other} cancel out: one was made of the other`;
+    case 'MANIFEST_KEY_INVALID':
+      return `the key "${detail.what}" of ${detail.bank} is invalid: ${detail.reason}`;
+    case 'MANIFEST_REVEAL_MISMATCH':
+      return `the genesis share of ${detail.bank} is not the one it committed to`;
+    case 'MANIFEST_SIGNATURE_INVALID':
+      return `the signature of ${detail.bank} is not valid`;
+  }
+}

@@ -1,0 +1,42 @@
+import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
+import { OPRF_ELEMENT_LENGTH } from '../../data/oprf/wire-record.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import { longestRecord } from '../../data/schema/record.js';
+import type { Schema } from '../../data/schema/schema.js';
+
+/**
+ * The most bytes in a payload, which holds the records that one dealer opens in an epoch. It bounds what a dealer can make
+ * every receiver allocate. A dealer whose records would take more cannot deal.
+ */
+export const MAX_PAYLOAD = 1 << 24;
+
+/**
+ * The most hashes that a Merkle multiproof needs for one leaf: the length of a path in a tree of 2^53 leaves.
+ */
+export const MAX_DEPTH = 53;
+
+/** The most bytes that a payload has apart from its records and statistics: list lengths and a presence byte. */
+export const PAYLOAD_OVERHEAD = 32;
+
+/** The most bytes of a record's index, salt and length prefix. */
+const RECORD_OVERHEAD = 9 + 32 + 9;
+
+/** The most bytes that one record adds to a payload, with its Merkle proof but without OPRF elements. */
+export const longestOpening = (schema: Schema): number =>
+  RECORD_OVERHEAD + longestRecord(schema) + HASH_LENGTH * MAX_DEPTH;
+
+/** The number of scalars in the statistics of a schema: a count, a sum and a sum of squares for each numeric column. */
+export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(schema).length;
+
+/** The bytes of opened statistics in a payload: the scalars and their blinding factor. */
+export const openedStatisticsLength = (schema: Schema): number => 32 * (statisticsWidth(schema) + 1);
+
+/**
+ * Returns the default disclosure rate limit: the number of records of this schema that always fit into one
+ * payload, under either profile and with any statistics. It is about 240 for the longest records and 9,000
+ * for short ones.
+ */
+export function defaultDisclosureRateLimit(schema: Schema): number {
+  const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD - openedStatisticsLength(schema);
+  return Math.floor(room / (longestOpening(schema) + 2 * OPRF_ELEMENT_LENGTH));
+}

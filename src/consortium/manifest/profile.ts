@@ -1,0 +1,170 @@
+// The consequences of a privacy profile for those who create a consortium: when it can be chosen, how the
+// OPRF limits of `private` follow from a number of records, and the notice that a bank reads before it signs.
+// docs/explanation/privacy.md has the full analysis.
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import { isTable, type Schema } from '../../data/schema/schema.js';
+import { DEFAULT_BUDGET_PERIOD, guessBound, type OprfLimits } from './oprf-terms.js';
+import type { Profile, ProtocolParameters } from './parameters.js';
+
+/** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
+export const DEFAULT_PROFILE: Profile = 'private';
+
+/** The profile of a manifest's body: `private` if it has OPRF terms, otherwise `shared`. */
+export const profileOf = ({ oprf }: Pick<PrivacyTerms, 'oprf'>): Profile => (oprf ? 'private' : 'shared');
+
+/** The reasons why the profile of a proposal or a manifest is refused. */
+export type ProfileError =
+  /** The profile is `private` and f is 0, so every bank would hold the whole OPRF key. */
+  | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
+  /** The profile is `private` and the schema splits its keys by hash into `partitions` partitions. */
+  | { readonly code: 'PROFILE_HASH_PARTITION'; readonly partitions: number }
+  /** The profile is `private`, and neither a number of records nor OPRF limits are given. */
+  | { readonly code: 'PROFILE_RECORDS_MISSING' }
+  /** The number of records is not a whole number from 1 to 10^9. */
+  | { readonly code: 'PROFILE_RECORDS_INVALID'; readonly records: number }
+  /** The profile is unknown, or it is `shared` although OPRF limits are given, or `private` without a table. */
+  | { readonly code: 'PROFILE_INVALID'; readonly profile: string };
+
+/** Returns the profile of a consortium that names none. The profile protects a table, so without one it is `shared`. */
+export const defaultProfile = (schema: Schema): Profile => (isTable(schema) ? DEFAULT_PROFILE : 'shared');
+
+/** Throws a {@link ProfileError}. */
+export function profileError(detail: ProfileError, message: string): never {
+  throw new ConcordatError<ProfileError>(detail, message);
+}
+
+/**
+ * Explains why a consortium that tolerates `faults` Byzantine banks cannot have this profile, or returns null
+ * if it can.
+ * @param remedy the option that the message suggests for choosing the `shared` profile
+ */
+export const profileFault = (profile: Profile, faults: number, remedy = '--profile shared'): string | null =>
+  profile === 'private' && faults === 0
+    ? `private protects nothing with f = 0, because every bank would hold the whole OPRF key: tolerate a Byzantine bank, which takes 4 banks, or choose ${remedy}`
+    : null;
+
+/**
+ * Refuses hash partitions under `private`. Anybody can compute the partition of a guessed key, so seeing a key in one of k
+ * partitions rules out all but one guess in k without a single OPRF evaluation.
+ * @throws {@link ProfileError} `PROFILE_HASH_PARTITION`
+ */
+export function expectNoHashPartition(profile: Profile, { partition }: Pick<Schema, 'partition'>): void {
+  if (profile !== 'private' || !partition || partition.count === 1 || partition.bounds.length > 0) return;
+  profileError(
+    { code: 'PROFILE_HASH_PARTITION', partitions: partition.count },
+    `the private profile cannot have hash partitions: the partition of a key would let members rule out all but 1 in ${partition.count} guesses of it offline. Use one table, partitions with bounds that every member may know, or the shared profile`,
+  );
+}
+
+/** The largest number of records from which OPRF limits are derived. The allowance must fit into 32 bits. */
+export const MAX_STATED_RECORDS = 1_000_000_000;
+
+/** The smallest derived budget, so that a tiny table can still change. */
+const MIN_BUDGET = 16;
+
+/**
+ * Derives the OPRF limits of a `private` consortium from the number of records of its largest bank.
+ *
+ * A new record costs two evaluations and a changed record costs one. The allowance, 2.1 evaluations for each
+ * record, pays for the initial dataset with a margin of 5%. The budget, one evaluation for every 20 records
+ * and at least 16, pays for a day on which about 5% of the records change or 2.5% are new. Byzantine banks
+ * can spend both on guesses: {@link privacyNotice} states how many.
+ *
+ * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
+ */
+export function oprfLimitsFor(records: number): Required<OprfLimits> {
+  if (!Number.isInteger(records) || records < 1 || records > MAX_STATED_RECORDS)
+    profileError(
+      { code: 'PROFILE_RECORDS_INVALID', records },
+      `records is ${records}, not a whole number from 1 to ${MAX_STATED_RECORDS}`,
+    );
+  return {
+    budget: Math.max(MIN_BUDGET, Math.ceil(records / 20)),
+    allowance: 2 * records + Math.ceil(records / 10),
+    period: DEFAULT_BUDGET_PERIOD,
+  };
+}
+
+/** The parts of a proposal or of a manifest's body that decide what members can learn. */
+export interface PrivacyTerms {
+  /** The banks; only their number matters. */
+  readonly banks: readonly unknown[];
+  /** f, the number of Byzantine banks that are tolerated. */
+  readonly faults: number;
+  /** The schema, for its numeric columns and its partitions. */
+  readonly schema: Schema;
+  /** The parameters, for the mode of statistics. */
+  readonly parameters: Pick<ProtocolParameters, 'statistics'>;
+  /** The OPRF limits. They are present exactly under the `private` profile. */
+  readonly oprf?: OprfLimits | undefined;
+}
+
+/**
+ * Returns a notice of five lines, for people, on what other members can learn about a bank's records under
+ * these terms: which records, how many guesses, which metadata, which totals, and what the limits do not
+ * promise. Without a table it is shorter. A host shows it before the bank signs.
+ *
+ * @param terms a proposal, or the body of a manifest
+ */
+export function privacyNotice(terms: PrivacyTerms): readonly string[] {
+  if (terms.schema.matching !== undefined)
+    return [
+      'Rows: each counterparty sees the shared fields of the rows that name it, also of a row that names it by mistake.',
+      'Metadata: every member sees which pairs did not complete. An observer of the links sees who deals with whom.',
+    ];
+  if (!isTable(terms.schema))
+    return [
+      'Records: there is no table. Every member reads every operation and every vote, and learns who sent it.',
+    ];
+  const { oprf, faults } = terms;
+  const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
+  const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
+  const metadata = `every member sees how many records each bank has${ranges} and, for every key that it holds or guesses, which banks hold that key and which of them agree`;
+  if (!oprf)
+    return [
+      'Records: every member gets the agreed table, and Byzantine members can obtain any record of any bank.',
+      'Guesses: digests are plain hashes, so any member can run a dictionary attack on keys and records, without limit.',
+      `Metadata: ${metadata}.`,
+      `Totals: ${totalsNotice(terms)}`,
+      `Limits: the ${rateLimit}`,
+    ];
+  return [
+    `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it. A Byzantine leader can make that claim without knowing the key.${twoPartyNotice(terms)}`,
+    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, oprf)}`,
+    `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
+    `Totals: ${totalsNotice(terms)}`,
+    `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
+  ];
+}
+
+/** Warns where the two parties of a record are enough honest holders for it to be disclosed. */
+const twoPartyNotice = ({ banks, faults }: PrivacyTerms): string =>
+  faults === 1
+    ? ` Among these ${banks.length} banks, it can therefore read a record that two honest banks hold. For records between two parties, use \`concordat match\`.`
+    : '';
+
+/**
+ * Describes how many guesses Byzantine banks can test. Partitions share one OPRF key but have separate
+ * budgets, so the budgets of all partitions can be spent on guesses about one.
+ */
+function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLimits): string {
+  const { budget, allowance, period = DEFAULT_BUDGET_PERIOD } = limits;
+  const partitions = schema.partition?.count ?? 1;
+  const guesses = (evaluations: number): string =>
+    grouped(guessBound(banks.length, faults, partitions * evaluations));
+  const interval = period === 86_400 ? 'a day' : `every ${grouped(period)} s`;
+  const scope = partitions > 1 ? `, in all ${grouped(partitions)} partitions together` : '';
+  return `${byzantineBanks(faults)} can test ${guesses(budget)} guesses ${interval}, and ${guesses(allowance)} more once for each OPRF key${scope}, also against messages of earlier epochs.`;
+}
+
+function totalsNotice({ schema, parameters: { statistics } }: PrivacyTerms): string {
+  if (statistics === 'none' || statisticsFields(schema).length === 0) return 'no statistics are opened.';
+  const newView = statistics === 'open' ? "each bank's own column totals" : 'column totals over all banks';
+  return `${newView} are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
+}
+
+const byzantineBanks = (faults: number): string => `${faults} Byzantine bank${faults === 1 ? '' : 's'}`;
+
+/** Separates thousands by commas, whatever the locale. */
+const grouped = (value: number): string => String(value).replace(/\B(?=(\d{3})+$)/g, ',');

@@ -1,0 +1,186 @@
+/**
+ * Reconfiguration: replacing the manifest (members, keys or parameters) from a given epoch on, while the
+ * chain of seals continues.
+ *
+ * It is our own construction. A quorum of the old banks signs the successor and thereby stops signing under
+ * the old manifest, and every bank of the successor signs that manifest. No consensus instance is needed,
+ * because quorum intersection rules out two successors. `ConfigurationHistory` verifies a chain across
+ * reconfigurations, and `key-rotation.ts` builds the successor for a change of keys.
+ */
+
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { bytes, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { keyReconfigurationFault } from '../dkg/resharing-rules.js';
+import { MAX_BANKS, Manifest } from '../manifest/manifest.js';
+import { type Statement, statementDigest } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
+
+/** The reasons to refuse a reconfiguration. */
+export type ReconfigurationError =
+  /** The predecessor is not the manifest in force. */
+  | { readonly code: 'RECONFIGURATION_OTHER_PREDECESSOR' }
+  /** Only one of the two manifests is that of a dry run; `dryRun` says which. */
+  | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }
+  /** The successor's OPRF terms cannot follow those in force. */
+  | { readonly code: 'RECONFIGURATION_OPRF_KEY'; readonly reason: string }
+  /** The signature of this bank (an index in the manifest in force) is invalid. */
+  | { readonly code: 'RECONFIGURATION_SIGNATURE_INVALID'; readonly bank: number }
+  /** Fewer banks than a quorum of the manifest in force signed it. */
+  | { readonly code: 'RECONFIGURATION_TOO_FEW'; readonly signers: number; readonly quorum: number }
+  /** The successor's first epoch is not the next epoch of the chain. */
+  | { readonly code: 'RECONFIGURATION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
+
+/**
+ * One bank's signature on a reconfiguration.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
+export interface ReconfigurationSignature {
+  /** The bank's index in the predecessor manifest. */
+  readonly bank: number;
+  /** The Ed25519 signature over the epoch and the successor's id, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * A signed change of members, keys or parameters: from a given epoch on, another manifest is in force.
+ *
+ * All banks of the new manifest have signed it, so none joins or stays without its consent. A quorum of the old one
+ * signs the change, so a leaving bank cannot block it, and a manifest cannot have two successors.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
+export interface Reconfiguration {
+  /** The id of the manifest that is replaced, 32 bytes. */
+  readonly predecessor: Uint8Array;
+  /** The first epoch of the successor. */
+  readonly epoch: number;
+  /** The new manifest, already verified. */
+  readonly successor: Manifest;
+  /** The signatures of at least a quorum of the predecessor's banks. */
+  readonly signatures: readonly ReconfigurationSignature[];
+}
+
+/**
+ * Returns the statement that a bank of the old manifest signs. With it the bank promises to sign nothing else
+ * under that manifest in this or a later epoch, including another reconfiguration, unless the epoch is sealed
+ * under the old manifest after all. The write-ahead log enforces the promise, and allows it only if the bank
+ * has signed nothing in these epochs.
+ *
+ * Any two quorums share an honest bank. A reconfiguration at an epoch and a seal of that or a later epoch
+ * under the old manifest therefore cannot both exist. Nor can two reconfigurations, because the honest bank
+ * signs a second only after a seal that rules out the first. Two different statements for one epoch are
+ * evidence of equivocation.
+ */
+export function reconfigurationStatement(
+  epoch: number,
+  successor: Pick<Manifest, 'consortiumId'>,
+): Statement {
+  // The type string is hashed into the signature, so it is part of the format.
+  return { type: 'succession', epoch, slot: null, body: successor.consortiumId };
+}
+
+/**
+ * Builds a reconfiguration from the signatures of a quorum of the old banks, and verifies it.
+ *
+ * @param epoch the first epoch of the successor
+ * @param signatures the `signed` member of each bank's `reconfiguration-signed` output
+ * @throws a `RECONFIGURATION_…` code, such as `RECONFIGURATION_TOO_FEW`
+ * @category Creating a consortium
+ * @experimental
+ */
+export function assembleReconfiguration(
+  predecessor: Manifest,
+  successor: Manifest,
+  epoch: number,
+  signatures: readonly ReconfigurationSignature[],
+  suite: Suite,
+): Reconfiguration {
+  const reconfiguration = { predecessor: predecessor.consortiumId, epoch, successor, signatures };
+  checkReconfiguration(predecessor, reconfiguration, suite);
+  return reconfiguration;
+}
+
+/**
+ * Checks that one manifest may follow another. A dry run and a real consortium cannot share a chain, because
+ * the seals of one would pass for those of the other. A successor also cannot go from `private` to `shared`,
+ * or keep an OPRF key that must be replaced.
+ * @throws {@link ReconfigurationError} `RECONFIGURATION_DRY_RUN` or `RECONFIGURATION_OPRF_KEY`
+ */
+export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest): void {
+  const reason = keyReconfigurationFault(inForce.body, successor.body);
+  if (reason) refuseReconfiguration({ code: 'RECONFIGURATION_OPRF_KEY', reason }, reason);
+  if (inForce.dryRun === successor.dryRun) return;
+  const dryRun = inForce.dryRun ? 'predecessor' : 'successor';
+  refuseReconfiguration(
+    { code: 'RECONFIGURATION_DRY_RUN', dryRun },
+    `the ${dryRun} is a dry run, and the other is not`,
+  );
+}
+
+/**
+ * Verifies that a quorum of the manifest in force signed a reconfiguration. The successor itself was verified
+ * when it was decoded.
+ * @throws {@link ReconfigurationError}
+ */
+export function checkReconfiguration(
+  inForce: Manifest,
+  reconfiguration: Reconfiguration,
+  suite: Suite,
+): void {
+  const { predecessor, epoch, successor, signatures } = reconfiguration;
+  if (!equalBytes(predecessor, inForce.consortiumId))
+    refuseReconfiguration({ code: 'RECONFIGURATION_OTHER_PREDECESSOR' }, `it succeeds ${toHex(predecessor)}`);
+  expectCompatibleSuccessor(inForce, successor);
+  const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
+  const signers = new Set<number>();
+  for (const { bank, signature } of signatures) {
+    const entry = inForce.banks[bank];
+    if (!entry || !suite.identity.verify(entry.identity, digest, signature))
+      refuseReconfiguration(
+        { code: 'RECONFIGURATION_SIGNATURE_INVALID', bank },
+        `the signature of bank ${bank} does not verify`,
+      );
+    signers.add(bank);
+  }
+  const { quorum } = inForce;
+  if (signers.size < quorum)
+    refuseReconfiguration(
+      { code: 'RECONFIGURATION_TOO_FEW', signers: signers.size, quorum },
+      `${signers.size} banks signed it, but ${quorum} are needed`,
+    );
+}
+
+const codec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }>({
+  predecessor: fixed(32, 'predecessor'),
+  epoch: u53,
+  successor: bytes(1 << 23, 'successor'),
+  signatures: list(
+    struct<ReconfigurationSignature>({ bank: u16, signature: fixed(64, 'signature') }),
+    MAX_BANKS,
+    'signatures',
+  ),
+});
+
+/** Returns the canonical bytes of a reconfiguration, including the whole successor manifest. */
+export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Array {
+  return encode(codec, { ...reconfiguration, successor: reconfiguration.successor.encode() });
+}
+
+/**
+ * Decodes a reconfiguration and verifies its successor manifest. `ConfigurationHistory` verifies
+ * the change itself.
+ * @throws an encoding error, or the errors of `Manifest.assemble`
+ */
+export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconfiguration {
+  const { successor, ...rest } = decode(codec, encoded);
+  return { ...rest, successor: Manifest.decode(successor, suite) };
+}
+
+/** Throws a {@link ReconfigurationError}. */
+export function refuseReconfiguration(detail: ReconfigurationError, message: string): never {
+  throw new ConcordatError<ReconfigurationError>(detail, `reconfiguration refused: ${message}`);
+}

@@ -1,0 +1,257 @@
+import * as v from 'valibot';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { MAX_NAME_BYTES } from '../../data/schema/field.js';
+import { labelProblem } from '../../data/schema/field-check.js';
+import { optionalSchemaCodec } from '../../data/schema/schema.js';
+import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
+import { OFFER_LENGTH, predecessorCodec } from '../dkg/offer.js';
+import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
+import { MAX_BANKS } from '../manifest/manifest.js';
+import { MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
+import { profileOf } from '../manifest/profile.js';
+import { MAX_PROVEN_ROWS } from '../manifest/proof-terms.js';
+import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
+import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
+import { type ManifestSignature, type SetupKeys, setupError } from './setup.js';
+
+/** The `format` of each document that banks exchange during setup. */
+export const SETUP_FORMATS = {
+  keys: 'concordat-public-keys',
+  proposal: 'concordat-proposal',
+  reveal: 'concordat-reveal',
+  signature: 'concordat-signature',
+} as const;
+
+/** A parsed setup document, as {@link readSetupDocument} returns it. */
+export type SetupDocument =
+  /** A bank's public keys: its first message. */
+  | { readonly kind: 'keys'; readonly keys: SetupKeys }
+  /** The proposed manifest, for which the banks reveal their shares. */
+  | { readonly kind: 'proposal'; readonly proposal: ManifestProposal }
+  /** A bank's share of the genesis seed: its second message. */
+  | { readonly kind: 'reveal'; readonly reveal: GenesisReveal }
+  /** A bank's signature of the manifest: its third message. */
+  | { readonly kind: 'signature'; readonly signature: ManifestSignature };
+
+const id = v.pipe(
+  v.string(),
+  v.check(
+    (text) => text !== '' && !/\p{Cc}/u.test(text) && labelProblem(text, MAX_NAME_BYTES) === null,
+    `is not a name of 1 to ${MAX_NAME_BYTES} bytes`,
+  ),
+);
+const whole = (low: number, high: number) =>
+  v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
+
+const bank = {
+  id,
+  bls: hex(48),
+  possession: hex(96),
+  identity: hex(32),
+  vrf: hex(32),
+  x25519: hex(32),
+  genesisCommitment: hex(32),
+  keyOffer: v.optional(hex(OFFER_LENGTH)),
+};
+
+const shapes = {
+  keys: v.strictObject({ ...header(SETUP_FORMATS.keys), ...bank, genesisNonce: hex(32) }),
+  proposal: v.strictObject({
+    ...header(SETUP_FORMATS.proposal),
+    digest: hex(32),
+    name: v.pipe(
+      v.string(),
+      v.check((text) => labelProblem(text, 256) === null, 'is not a name'),
+    ),
+    faults: whole(0, MAX_BANKS),
+    profile: v.picklist(PROFILES),
+    parameters: v.strictObject({
+      delta: whole(1, 2 ** 32 - 1),
+      statistics: v.picklist(STATISTICS_MODES),
+      maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
+      disclosureRateLimit: v.nullable(whole(0, 2 ** 32 - 1)),
+    }),
+    banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
+    roles: v.optional(rolesShape),
+    oprf: v.optional(
+      v.strictObject({
+        version: whole(1, 2 ** 32 - 1),
+        budget: whole(1, 2 ** 32 - 1),
+        allowance: whole(0, 2 ** 32 - 1),
+        period: v.optional(whole(1, 2 ** 32 - 1)),
+        predecessor: v.optional(
+          v.pipe(
+            hexUpTo(1 << 16),
+            v.transform((bytes) => unlessRefused(() => decode(predecessorCodec, bytes))),
+            v.check((predecessor) => predecessor !== null),
+          ),
+        ),
+      }),
+    ),
+    proofs: v.optional(
+      v.strictObject({
+        provingTime: whole(1, 2 ** 32 - 1),
+        maxRows: whole(1, MAX_PROVEN_ROWS),
+        circuit: hex(32),
+        key: hex(1600),
+        transcript: hex(32),
+        contributors: v.pipe(v.array(v.pipe(v.array(id), v.maxLength(MAX_BANKS))), v.length(2)),
+      }),
+    ),
+    schema: v.pipe(v.string(), v.maxLength(1 << 23)),
+  }),
+  reveal: v.strictObject({
+    ...header(SETUP_FORMATS.reveal),
+    id,
+    proposal: hex(32),
+    genesisShare: hex(32),
+    dealing: v.optional(hexUpTo(MAX_DEALING_LENGTH)),
+  }),
+  signature: v.strictObject({
+    ...header(SETUP_FORMATS.signature),
+    id,
+    consortiumId: hex(32),
+    signature: hex(64),
+  }),
+};
+
+/** Returns the JSON document of a bank's public keys. */
+export function keysDocument(keys: SetupKeys): object {
+  return { format: SETUP_FORMATS.keys, version: 1, ...inHex(keys) };
+}
+
+/**
+ * Returns the JSON document of a proposal. Its `schema` member has the schema's canonical bytes in
+ * hexadecimal.
+ */
+export function proposalDocument(proposal: ManifestProposal): object {
+  const { predecessor, ...terms } = proposal.oprf ?? {};
+  return {
+    format: SETUP_FORMATS.proposal,
+    version: 1,
+    digest: toHex(proposalDigest(proposal)),
+    name: proposal.name,
+    faults: proposal.faults,
+    profile: proposal.profile,
+    parameters: { ...proposal.parameters },
+    banks: proposal.banks.map(inHex),
+    ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
+    ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
+    ...(proposal.oprf && {
+      oprf: {
+        ...terms,
+        ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
+      },
+    }),
+    schema: toHex(encode(optionalSchemaCodec, proposal.schema)),
+  };
+}
+
+/** Returns the JSON document of a revealed share. */
+export function revealDocument(reveal: GenesisReveal): object {
+  return { format: SETUP_FORMATS.reveal, version: 1, ...inHex(reveal) };
+}
+
+/** Returns the JSON document of a bank's signature of the manifest. */
+export function signatureDocument(signature: ManifestSignature): object {
+  return { format: SETUP_FORMATS.signature, version: 1, ...inHex(signature) };
+}
+
+/** Copies an object, with its byte arrays in hexadecimal. */
+export const inHex = (value: object): object =>
+  Object.fromEntries(
+    Object.entries(value).map(([name, part]) => [name, part instanceof Uint8Array ? toHex(part) : part]),
+  );
+
+/**
+ * Parses a document in any of the {@link SETUP_FORMATS}. It checks only the shape, and that a proposal
+ * matches its stated digest. Keys, shares and signatures are verified by the functions that use them.
+ *
+ * @param json parsed JSON of any shape
+ * @throws `SETUP_DOCUMENT_MALFORMED`
+ */
+export function readSetupDocument(json: unknown): SetupDocument {
+  const format = typeof json === 'object' && json !== null && 'format' in json ? json.format : undefined;
+  switch (format) {
+    case SETUP_FORMATS.keys: {
+      const { format: _format, version: _version, ...keys } = checked(shapes.keys, json);
+      return { kind: 'keys', keys };
+    }
+    case SETUP_FORMATS.proposal:
+      return { kind: 'proposal', proposal: readProposal(json) };
+    case SETUP_FORMATS.reveal: {
+      const { format: _format, version: _version, ...reveal } = checked(shapes.reveal, json);
+      return { kind: 'reveal', reveal };
+    }
+    case SETUP_FORMATS.signature: {
+      const { format: _format, version: _version, ...signature } = checked(shapes.signature, json);
+      return { kind: 'signature', signature };
+    }
+    default:
+      return malformed(`"format" is none of ${Object.values(SETUP_FORMATS).join(', ')}`);
+  }
+}
+
+/**
+ * Parses the documents of one round of setup.
+ * @throws `SETUP_DOCUMENT_MALFORMED`, also for a document of another round
+ */
+export function readSetupRound<K extends SetupDocument['kind']>(
+  kind: K,
+  documents: readonly unknown[],
+): Extract<SetupDocument, { kind: K }>[] {
+  if (!Array.isArray(documents)) malformed(`expected a list with the ${kind} document of each bank`);
+  return documents.map((json, i) => {
+    const document = readSetupDocument(json);
+    if (document.kind !== kind)
+      malformed(`document ${i} is a ${document.kind} document, but this round needs ${kind} documents`);
+    return document as Extract<SetupDocument, { kind: K }>;
+  });
+}
+
+function readProposal(json: unknown): ManifestProposal {
+  const {
+    format: _format,
+    version: _version,
+    digest,
+    schema,
+    roles,
+    oprf,
+    ...rest
+  } = checked(shapes.proposal, json);
+  let proposal: ManifestProposal;
+  try {
+    const named = roles && { roles: readRoles(roles, rest.banks) };
+    proposal = {
+      ...rest,
+      ...named,
+      ...(oprf && { oprf }),
+      schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')),
+    };
+  } catch (error) {
+    if (isConcordatError(error, 'ROLES_MALFORMED')) return malformed(`"roles": ${error.message}`);
+    if (error instanceof ConcordatError) return malformed(`"schema" ${error.message}`);
+    throw error;
+  }
+  // The digest covers the OPRF terms, and so the profile only if the two agree.
+  if (proposal.profile !== profileOf(proposal))
+    return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
+  // People compare this digest out of band, so it must be the digest of what they sign.
+  if (toHex(proposalDigest(proposal)) !== toHex(digest))
+    return malformed('"digest" is not that of the proposal');
+  return proposal;
+}
+
+function checked<S extends v.GenericSchema>(shape: S, json: unknown): v.InferOutput<S> {
+  const result = v.safeParse(shape, json, { abortEarly: true });
+  if (result.success) return result.output;
+  const { path, message } = result.issues[0];
+  const place = path?.map(({ key }) => String(key)).join('.') ?? '';
+  return malformed(`"${place}" ${/^is /.test(message) ? message : 'is missing, unknown or out of bounds'}`);
+}
+
+function malformed(reason: string): never {
+  return setupError({ code: 'SETUP_DOCUMENT_MALFORMED', reason }, reason);
+}

@@ -1,0 +1,404 @@
+/**
+ * Setup: how banks that keep their secrets apart create a manifest together. Each bank sends three messages:
+ * its public keys with a commitment to a share of the genesis seed; that share, once a proposal has fixed
+ * everything else; and its signature of the manifest. This is commit-and-reveal coin tossing, so no bank can
+ * choose its keys or its share after seeing the seed. Under the `private` profile, the same messages carry
+ * the DKG of the OPRF key.
+ */
+
+import type { Bls } from '../../crypto/bls/bls.js';
+import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { isTable, NO_TABLE } from '../../data/schema/schema.js';
+import { isShareOf } from '../dkg/dkg.js';
+import { dkgError } from '../dkg/messages.js';
+import type { DkgContribution } from '../dkg/offer.js';
+import {
+  cancellingKeys,
+  genesisCommitment,
+  keyFault,
+  Manifest,
+  type ManifestBody,
+  manifestDigest,
+} from '../manifest/manifest.js';
+import { DEFAULT_BUDGET_PERIOD } from '../manifest/oprf-terms.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from '../manifest/parameters.js';
+import { defaultProfile, oprfLimitsFor, profileError, profileFault } from '../manifest/profile.js';
+import { proofTermsFault } from '../manifest/proof-terms.js';
+import { expectTolerance } from '../manifest/quorum.js';
+import type { Suite } from '../signing/suite.js';
+import {
+  dkgOf,
+  type GenesisReveal,
+  keySharingOf,
+  type ManifestProposal,
+  type ManifestProposalOptions,
+  type ProposedBank,
+  proposalDigest,
+} from './manifest-proposal.js';
+
+/**
+ * The details of the errors that creating a manifest throws. Most name the bank at fault.
+ *
+ * @category Creating a consortium
+ * @experimental
+ */
+export type SetupError =
+  /** The proof terms are invalid. */
+  | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
+  /** The key `what` is invalid. `cause` names the defect. */
+  | {
+      readonly code: 'SETUP_KEY_INVALID';
+      readonly bank: string;
+      readonly what: 'bls' | 'identity' | 'vrf' | 'x25519';
+      readonly cause: string;
+    }
+  /** The BLS keys of the two banks are K and −K, which cancel out in an aggregate. */
+  | { readonly code: 'SETUP_KEYS_CANCEL'; readonly bank: string; readonly other: string }
+  /** Two banks have the same id or key; `what` names it. */
+  | {
+      readonly code: 'SETUP_DUPLICATE';
+      readonly bank: string;
+      readonly other: string;
+      readonly what: string;
+    }
+  /** A step of `ManifestSetup` was called before the one that it needs. */
+  | { readonly code: 'SETUP_OUT_OF_ORDER'; readonly step: string; readonly needed: string }
+  /** A document is malformed, or belongs to another round. */
+  | { readonly code: 'SETUP_DOCUMENT_MALFORMED'; readonly reason: string }
+  /** These banks have not sent their keys. */
+  | { readonly code: 'SETUP_KEYS_MISSING'; readonly banks: readonly string[] }
+  /** No bank of the manifest has the given secret keys. */
+  | { readonly code: 'SETUP_SIGNER_UNKNOWN' }
+  /** The consortium has no bank of this name. */
+  | { readonly code: 'SETUP_BANK_UNKNOWN'; readonly bank: string }
+  /** The bank's published keys, its entry in the proposal and its secrets do not match. */
+  | { readonly code: 'SETUP_KEYS_CHANGED'; readonly bank: string }
+  /** The share was revealed for another proposal. */
+  | { readonly code: 'SETUP_OTHER_PROPOSAL'; readonly bank: string }
+  /** The share is not the one that was committed to. */
+  | { readonly code: 'SETUP_SHARE_MISMATCH'; readonly bank: string }
+  /** These banks have not revealed their shares. */
+  | { readonly code: 'SETUP_SHARE_MISSING'; readonly banks: readonly string[] }
+  /** The bank signed another manifest. */
+  | { readonly code: 'SETUP_OTHER_MANIFEST'; readonly bank: string }
+  /** The bank's signature of this manifest is invalid. */
+  | { readonly code: 'SETUP_SIGNATURE_INVALID'; readonly bank: string }
+  /** These banks have not signed. */
+  | { readonly code: 'SETUP_SIGNATURE_MISSING'; readonly banks: readonly string[] };
+
+/** The public keys that a bank publishes during setup: the first of its three messages. */
+export interface SetupKeys extends ProposedBank {
+  /**
+   * A random nonce of 32 bytes. The bank derives its share of the genesis seed from this nonce and its secret
+   * vault key, so the share need not be stored. The nonce must be new each time, because a share that was
+   * revealed in another setup is no longer secret.
+   */
+  readonly genesisNonce: Uint8Array;
+}
+
+/** A bank's signature of the manifest: the third message. */
+export interface ManifestSignature {
+  /** The bank's name. */
+  readonly id: string;
+  /** The manifest's digest, 32 bytes. */
+  readonly consortiumId: Uint8Array;
+  /** The Ed25519 signature, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/**
+ * Derives a bank's share of the genesis seed. It cannot be bound to the consortium's id, which depends on the
+ * shares, so only the nonce makes it fresh.
+ */
+const shareOf = (secrets: BankSecrets, id: string, nonce: Uint8Array): Uint8Array =>
+  secrets.use('vault', (key) => keyedHash('genesis-share', key, nonce, utf8(id)));
+
+/**
+ * Returns a bank's public keys with the commitment to its share of the genesis seed.
+ * @param genesisNonce 32 bytes from a cryptographic source, never used before
+ */
+export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNonce: Uint8Array): SetupKeys {
+  const commitment = genesisCommitment(id, shareOf(secrets, id, genesisNonce));
+  return { id, ...publicKeys(bls, secrets), genesisNonce, genesisCommitment: commitment };
+}
+
+/**
+ * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
+ * a bad key is found early. The order of `banks` does not matter.
+ *
+ * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank.
+ * Show each bank the `privacyNotice` of the proposal before it signs.
+ *
+ * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
+ * `ProfileError`, or {@link DkgError}
+ */
+export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
+  const { banks, ...rest } = withProfileDefaults(options);
+  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
+    const owners = new Map<string, string>();
+    for (const bank of banks) {
+      const value = what === 'id' ? bank.id : toHex(bank[what]);
+      const other = owners.get(value);
+      if (other !== undefined)
+        setupError(
+          { code: 'SETUP_DUPLICATE', bank: bank.id, other, what },
+          `${bank.id} and ${other} have the same ${what}`,
+        );
+      owners.set(value, bank.id);
+    }
+  }
+  const cancelling = cancellingKeys(banks);
+  if (cancelling !== null)
+    setupError(
+      { code: 'SETUP_KEYS_CANCEL', ...cancelling },
+      `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
+    );
+  expectTolerance(banks.length, rest.faults);
+  const reason = proofTermsFault({ ...rest, banks, dryRun: false });
+  if (reason) setupError({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
+  for (const bank of banks) expectValidKeys(bank, bls);
+  const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const proposal = {
+    ...rest,
+    // Roles refer to banks by index, and sorting changes the indices.
+    ...(rest.roles && {
+      roles: rest.roles.map((role) => ({
+        ...role,
+        banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
+      })),
+    }),
+    banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment, keyOffer }) => ({
+      id,
+      bls,
+      possession,
+      identity,
+      vrf,
+      x25519,
+      genesisCommitment,
+      ...(keyOffer && { keyOffer }),
+    })),
+  };
+  dkgOf(proposal);
+  return proposal;
+}
+
+/** Applies the defaults of the profile, and refuses terms that do not fit it. */
+export function withProfileDefaults({
+  schema = NO_TABLE,
+  profile = defaultProfile(schema),
+  records,
+  ...options
+}: ManifestProposalOptions): ManifestProposal {
+  if (!PROFILES.includes(profile))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      `the profile "${profile}" is neither shared nor private`,
+    );
+  if (profile === 'private' && !isTable(schema))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      'the private profile protects a table, and needs its schema',
+    );
+  const fault = profileFault(profile, options.faults);
+  if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
+  const statistics = defaultStatistics(profile);
+  const proposal = {
+    ...options,
+    schema,
+    profile,
+    parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
+  };
+  if (profile === 'shared' && options.oprf)
+    profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
+  if (profile === 'shared' || options.oprf) return proposal;
+  if (records === undefined)
+    profileError(
+      { code: 'PROFILE_RECORDS_MISSING' },
+      "the private profile needs `records`, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose `profile: 'shared'`",
+    );
+  return { ...proposal, oprf: { version: 1, ...oprfLimitsFor(records) } };
+}
+
+function expectValidKeys(bank: ProposedBank, bls: Bls): void {
+  for (const what of ['identity', 'vrf', 'x25519'] as const) {
+    const cause = keyFault(bank, what);
+    if (cause !== null)
+      setupError(
+        { code: 'SETUP_KEY_INVALID', bank: bank.id, what, cause },
+        `the key "${what}" of ${bank.id} is refused: ${cause}`,
+      );
+  }
+  const refusal = refusalOf(() => bls.proveKey(bank.bls, bank.possession));
+  if (refusal)
+    setupError(
+      { code: 'SETUP_KEY_INVALID', bank: bank.id, what: 'bls', cause: refusal.code },
+      `the BLS key of ${bank.id} is refused: ${refusal.message}`,
+    );
+}
+
+/**
+ * Reveals a bank's share of the genesis seed for a proposal.
+ *
+ * Once shares are revealed, the last bank can compute the seed before it reveals its own. A bank must
+ * therefore reveal each share for only one proposal. The caller must enforce this, by storing the result.
+ *
+ * @param keys the bank's own copy of what it published
+ * @param contribution the secrets behind its `keyOffer`, if it has one. The reveal then carries its DKG
+ * dealing.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` if the proposal's entry differs
+ * from `keys`, or `keys` do not belong to these secrets
+ */
+export function revealShare(
+  proposal: ManifestProposal,
+  keys: SetupKeys,
+  bls: Bls,
+  secrets: BankSecrets,
+  contribution?: DkgContribution,
+): GenesisReveal {
+  const entry = entryOf(proposal, keys.id);
+  const own = setupKeys(bls, secrets, keys.id, keys.genesisNonce);
+  const changed = (message: string) => setupError({ code: 'SETUP_KEYS_CHANGED', bank: keys.id }, message);
+  for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
+    if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
+      changed(`the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`);
+  // This also catches a proposal from which the offer was removed to make the consortium `shared`.
+  if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
+    changed(`the proposal and the public-key file of ${keys.id} differ in "keyOffer"`);
+  const dealing = dkgOf(proposal)?.deal(
+    proposal.banks.indexOf(entry),
+    contribution ?? dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
+    secrets,
+  );
+  return {
+    id: keys.id,
+    proposal: proposalDigest(proposal),
+    genesisShare: shareOf(secrets, keys.id, keys.genesisNonce),
+    ...(dealing && { dealing }),
+  };
+}
+
+/**
+ * Builds the manifest's body from the proposal and every bank's share. Equal reveals may repeat.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_PROPOSAL`, `SETUP_SHARE_MISMATCH` or
+ * `SETUP_SHARE_MISSING`; {@link DkgError}
+ */
+export function buildManifestBody(
+  proposal: ManifestProposal,
+  reveals: readonly GenesisReveal[],
+): ManifestBody {
+  const digest = proposalDigest(proposal);
+  const shares = new Map<string, Uint8Array>();
+  for (const reveal of reveals) {
+    const entry = entryOf(proposal, reveal.id);
+    if (!equalBytes(reveal.proposal, digest))
+      setupError(
+        { code: 'SETUP_OTHER_PROPOSAL', bank: reveal.id },
+        `${reveal.id} revealed its share for another proposal`,
+      );
+    // A bank that could reveal either of two shares could choose the seed after seeing the other banks'
+    // shares.
+    if (!equalBytes(genesisCommitment(reveal.id, reveal.genesisShare), entry.genesisCommitment))
+      setupError(
+        { code: 'SETUP_SHARE_MISMATCH', bank: reveal.id },
+        `the share of ${reveal.id} is not the one it committed to`,
+      );
+    shares.set(reveal.id, reveal.genesisShare);
+  }
+  const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
+  if (missing.length > 0)
+    setupError({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet from ${missing.join(', ')}`);
+  const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
+    ...bank,
+    genesisShare: shares.get(bank.id)!,
+  }));
+  const { oprf, profile: _profile, ...rest } = proposal;
+  // This is never a dry run, because each bank keeps its own keys.
+  const body = { ...rest, dryRun: false, banks };
+  if (!oprf) return body;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = oprf;
+  return {
+    ...body,
+    oprf: {
+      version,
+      budget,
+      allowance,
+      period,
+      commitments: keySharingOf(proposal, reveals)!.commitments,
+    },
+  };
+}
+
+/**
+ * Signs the body of a manifest as one bank.
+ * @param own the bank's own copy of what it revealed
+ * @param share its share of the OPRF key, if there is one (see {@link keySharingOf}). The signature confirms
+ * that the bank has it.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_SHARE_MISMATCH` if the body has another share
+ * than `own`
+ */
+export function signManifest(
+  body: ManifestBody,
+  own: GenesisReveal,
+  secrets: BankSecrets,
+  suite: Suite,
+  share?: Uint8Array,
+): ManifestSignature {
+  const entry = entryOf(body, own.id);
+  if (!equalBytes(entry.genesisShare, own.genesisShare))
+    setupError({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
+  if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
+    dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this OPRF key`);
+  const consortiumId = manifestDigest(body);
+  const signature = secrets.sign(consortiumId, suite.identity);
+  if (!suite.identity.verify(entry.identity, consortiumId, signature))
+    setupError({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
+  return { id: own.id, consortiumId, signature };
+}
+
+/**
+ * Assembles and verifies the manifest from its body and every bank's signature.
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_MANIFEST`, `SETUP_SIGNATURE_INVALID` or
+ * `SETUP_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
+ */
+export function assembleManifest(
+  body: ManifestBody,
+  signatures: readonly ManifestSignature[],
+  suite: Suite,
+): Manifest {
+  const consortiumId = manifestDigest(body);
+  const signatureOf = new Map<string, Uint8Array>();
+  for (const { id, consortiumId: signed, signature } of signatures) {
+    const { identity } = entryOf(body, id);
+    if (!equalBytes(signed, consortiumId))
+      setupError({ code: 'SETUP_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
+    if (!suite.identity.verify(identity, consortiumId, signature))
+      setupError({ code: 'SETUP_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
+    signatureOf.set(id, signature);
+  }
+  const missing = body.banks.filter(({ id }) => !signatureOf.has(id)).map(({ id }) => id);
+  if (missing.length > 0)
+    setupError(
+      { code: 'SETUP_SIGNATURE_MISSING', banks: missing },
+      `no signature yet from ${missing.join(', ')}`,
+    );
+  return Manifest.assemble(
+    body,
+    body.banks.map(({ id }) => signatureOf.get(id)!),
+    suite,
+  );
+}
+
+function entryOf<B extends ProposedBank>({ banks }: { readonly banks: readonly B[] }, id: string): B {
+  return (
+    banks.find((bank) => bank.id === id) ??
+    setupError({ code: 'SETUP_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
+  );
+}
+
+/** Throws a {@link SetupError}. */
+export function setupError(detail: SetupError, message: string): never {
+  throw new ConcordatError<SetupError>(detail, message);
+}

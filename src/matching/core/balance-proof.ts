@@ -1,0 +1,168 @@
+/**
+ * The balance proof of a reconciliation: for each account and currency of a pair, the two parties' balances differ
+ * by exactly their open items and the differences that were accepted in matches.
+ *
+ * A balance here is the total of a party's rows since matching began, without those that it has written off. Add the
+ * account's opening balance to compare it with a statement.
+ */
+
+import { compareValues } from '../../data/resolve/claims.js';
+import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
+import { formatValue, type Value } from '../../data/schema/value.js';
+import { otherSide, sharedRow } from './rows.js';
+import type { PairOutcome, SharedRow } from './types.js';
+
+/** The oldest age in days of each band of open items. One more band holds the items that are older still. */
+export const AGE_BANDS = [7, 30, 90] as const;
+
+/** One thing for this bank, and one for its counterparty. */
+export interface OursAndTheirs<T> {
+  readonly ours: T;
+  readonly theirs: T;
+}
+
+/** A number of rows, and the total of their amounts. */
+export interface RowTotal {
+  readonly rows: number;
+  readonly amount: bigint;
+}
+
+/** The totals of the reconciled rows of one account. Amounts are in this bank's orientation: negative if it pays. */
+export interface ReconciledTotal extends OursAndTheirs<bigint> {
+  /** The account and the currency as text, or null if the rules have no such field. */
+  readonly account: string | null;
+  readonly currency: string | null;
+}
+
+/** The proof for one account: `ours − theirs = open.ours.amount − open.theirs.amount + accepted`. */
+export interface BalanceProof extends ReconciledTotal {
+  readonly open: OursAndTheirs<RowTotal>;
+  /** Our amounts less theirs in the reconciled rows: the differences that a tolerance or a manual match accepted. */
+  readonly accepted: bigint;
+  /** The open items by the age of their value date, as in {@link AGE_BANDS}. Empty if the rules have no date. */
+  readonly ages: readonly OursAndTheirs<RowTotal>[];
+}
+
+const PARTIES = ['ours', 'theirs'] as const;
+
+const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
+  signedAmount(rules, row) ?? (row[rules.amount] as bigint);
+
+const textOf = (rules: MatchingRules, row: SharedRow, field: number | null): string | null =>
+  field === null ? null : formatValue(rules.fields[field]!, row[field] as Value);
+
+/** Groups rows by account and currency. Each of `earlier` has a group, even without rows. */
+function byAccount(
+  rules: MatchingRules,
+  earlier: readonly ReconciledTotal[],
+  rows: OursAndTheirs<readonly SharedRow[]>,
+) {
+  const groups = new Map<string, { total: ReconciledTotal } & OursAndTheirs<SharedRow[]>>();
+  const groupOf = (total: ReconciledTotal) => {
+    const key = JSON.stringify([total.account, total.currency]);
+    if (!groups.has(key)) groups.set(key, { total, ours: [], theirs: [] });
+    return groups.get(key)!;
+  };
+  for (const total of earlier) groupOf(total);
+  const isSameAccount = (a: SharedRow, b: SharedRow): boolean =>
+    (rules.account === null || a[rules.account] === b[rules.account]) &&
+    (rules.currency === null || a[rules.currency] === b[rules.currency]);
+  for (const party of PARTIES) {
+    // Most rows have the account of the row before, and need no look-up.
+    let group: SharedRow[] = [];
+    for (const row of rows[party]) {
+      if (group.length === 0 || !isSameAccount(row, group.at(-1)!)) {
+        const account = textOf(rules, row, rules.account);
+        const currency = textOf(rules, row, rules.currency);
+        group = groupOf({ account, currency, ours: 0n, theirs: 0n })[party];
+      }
+      group.push(row);
+    }
+  }
+  return [...groups.values()].sort(
+    ({ total: a }, { total: b }) =>
+      compareValues(a.account, b.account) || compareValues(a.currency, b.currency),
+  );
+}
+
+/** Counts rows, and adds up their amounts. */
+export const totalOf = (rules: MatchingRules, rows: readonly SharedRow[]): RowTotal => ({
+  rows: rows.length,
+  amount: rows.reduce((sum, row) => sum + amountOf(rules, row), 0n),
+});
+
+const totalsOf = (
+  rules: MatchingRules,
+  rows: OursAndTheirs<readonly SharedRow[]>,
+): OursAndTheirs<RowTotal> => ({
+  ours: totalOf(rules, rows.ours),
+  theirs: totalOf(rules, rows.theirs),
+});
+
+/** Adds rows in this bank's orientation to the totals, or takes them out again if `sign` is −1. */
+export function addReconciled(
+  rules: MatchingRules,
+  earlier: readonly ReconciledTotal[],
+  rows: OursAndTheirs<readonly SharedRow[]>,
+  sign = 1n,
+): ReconciledTotal[] {
+  return byAccount(rules, earlier, rows).map(({ total, ...added }) => {
+    const { ours, theirs } = totalsOf(rules, added);
+    return { ...total, ours: total.ours + sign * ours.amount, theirs: total.theirs + sign * theirs.amount };
+  });
+}
+
+/** Divides the rows of a pair result into reconciled and open ones, in this bank's orientation. */
+export function divideRows(
+  rules: MatchingRules,
+  { side, rows, ownRows, matches }: PairOutcome,
+): Record<'reconciled' | 'open', OursAndTheirs<SharedRow[]>> {
+  const other = otherSide(side);
+  const divided = {
+    reconciled: { ours: [] as SharedRow[], theirs: [] as SharedRow[] },
+    open: { ours: [] as SharedRow[], theirs: [] as SharedRow[] },
+  };
+  const add = (to: keyof typeof divided, indexes: (typeof matches)['unpaired']): void => {
+    for (const index of indexes[side]) divided[to].ours.push(ownRows[index]!.values);
+    for (const index of indexes[other]) divided[to].theirs.push(sharedRow(rules, rows[other][index]!, side));
+  };
+  for (const match of matches.matches) add(match.kind === 'with-differences' ? 'open' : 'reconciled', match);
+  add('open', matches.ambiguous);
+  add('open', matches.unpaired);
+  return divided;
+}
+
+/**
+ * Returns the proof for each account and currency of a pair, sorted by these.
+ * @param today the day, since 1970-01-01, on which ages are taken
+ */
+export function proveBalances(
+  rules: MatchingRules,
+  reconciled: readonly ReconciledTotal[],
+  openRows: OursAndTheirs<readonly SharedRow[]>,
+  today: bigint,
+): BalanceProof[] {
+  const { date } = rules;
+  const bands = date === null ? [] : [...AGE_BANDS.keys(), AGE_BANDS.length];
+  const isIn = (band: number) => (row: SharedRow) =>
+    AGE_BANDS.filter((days) => today - (row[date!] as bigint) > days).length === band;
+  return byAccount(rules, reconciled, openRows).map(({ total, ours, theirs }) => {
+    const open = totalsOf(rules, { ours, theirs });
+    return {
+      ...total,
+      ours: total.ours + open.ours.amount,
+      theirs: total.theirs + open.theirs.amount,
+      open,
+      accepted: total.ours - total.theirs,
+      ages: bands.map((band) =>
+        totalsOf(rules, { ours: ours.filter(isIn(band)), theirs: theirs.filter(isIn(band)) }),
+      ),
+    };
+  });
+}
+
+/** Returns the proofs of a pair that has had only this one period. `OpenItems` carries them over many. */
+export function balanceProofs(rules: MatchingRules, outcome: PairOutcome, today: bigint): BalanceProof[] {
+  const { reconciled, open } = divideRows(rules, outcome);
+  return proveBalances(rules, addReconciled(rules, [], reconciled), open, today);
+}

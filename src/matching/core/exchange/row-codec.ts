@@ -1,0 +1,102 @@
+/** The canonical bytes of shared rows, and a bank's commitment to them. */
+
+import { uint64 } from '../../../crypto/encoding/bytes.js';
+import { type Codec, fixed, type Reader, struct, varint, Writer } from '../../../crypto/encoding/encoding.js';
+import { hash } from '../../../crypto/hashes/hash.js';
+import type { Field } from '../../../data/schema/field.js';
+import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import { cellCodec } from '../../../data/schema/record.js';
+import { checkValue, type Value } from '../../../data/schema/value.js';
+import type { SharedRow } from '../types.js';
+
+/** Returns the codec of a field's values. Reading refuses a value that is invalid for the field. */
+function valueCodec(field: Field): Codec<Value> {
+  const { write, read } = cellCodec(field);
+  return {
+    write,
+    read: (reader) => {
+      const value = read(reader);
+      checkValue(field, value);
+      return value;
+    },
+  };
+}
+
+/** Returns the canonical codec of a row: the values of `fields`, in order. Reading gives null in all other fields. */
+export function sharedRowCodec(rules: MatchingRules, fields = rules.shared): Codec<SharedRow> {
+  const cells = fields.map((field) => ({ field, codec: valueCodec(rules.fields[field]!) }));
+  return {
+    write: (writer, row) => {
+      for (const { field, codec } of cells) codec.write(writer, row[field] as Value);
+    },
+    read: (reader) => {
+      const row: Value[] = rules.fields.map(() => null);
+      for (const { field, codec } of cells) row[field] = codec.read(reader);
+      return row;
+    },
+  };
+}
+
+/** Writes some fields of rows column by column, which compresses better than row by row. */
+export function writeColumns(
+  writer: Writer,
+  rules: MatchingRules,
+  rows: readonly SharedRow[],
+  fields = rules.shared,
+): void {
+  for (const field of fields) {
+    const codec = valueCodec(rules.fields[field]!);
+    for (const row of rows) codec.write(writer, row[field] as Value);
+  }
+}
+
+/** Reads the output of {@link writeColumns} into `rows`, and returns them. */
+export function readColumns(
+  reader: Reader,
+  rules: MatchingRules,
+  rows: Value[][],
+  fields = rules.shared,
+): Value[][] {
+  for (const field of fields) {
+    const codec = valueCodec(rules.fields[field]!);
+    for (const row of rows) row[field] = codec.read(reader);
+  }
+  return rows;
+}
+
+/** A bank's commitment to its rows for one pair and period. */
+export interface RowCommitment {
+  /** The salted hash of the rows. It binds the seed too, and hides the rows until the seed is revealed. */
+  readonly root: Uint8Array;
+  /** The number of rows. */
+  readonly count: number;
+  /** The length of their canonical bytes. */
+  readonly bytes: number;
+}
+
+/** The codec of a {@link RowCommitment}. The receiver must check `count` and `bytes` against its limits. */
+export const rowCommitmentCodec: Codec<RowCommitment> = struct<RowCommitment>({
+  root: fixed(32, 'root'),
+  count: varint,
+  bytes: varint,
+});
+
+/**
+ * Commits to rows. One hash suffices instead of a tree, because the other bank learns all of them, and receipts
+ * come from the pair result.
+ *
+ * @param rows in canonical order
+ * @param seed 32 secret random bytes, fresh for each pair and period
+ */
+export function commitRows(
+  rules: MatchingRules,
+  rows: readonly SharedRow[],
+  seed: Uint8Array,
+): RowCommitment {
+  const codec = sharedRowCodec(rules);
+  const writer = new Writer();
+  for (const row of rows) codec.write(writer, row);
+  const encoded = writer.view();
+  const root = hash('pair-rows', seed, uint64(rows.length), encoded);
+  return { root, count: rows.length, bytes: encoded.length };
+}

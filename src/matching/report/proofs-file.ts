@@ -1,0 +1,96 @@
+/**
+ * The file from which a party issues receipts. It has one JSON value on each line: a header, and then for each
+ * confirmed pair its result, followed by one line for each match, in the order of `matched.csv`. It holds the rows and
+ * the key of their salts, so it is as confidential as that table.
+ */
+
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import { leafContents } from '../core/pair/body.js';
+import type { CoSignedPair } from '../core/pair/session.js';
+import type { PeriodSeal } from '../core/period/seal.js';
+import { type ReceiptSource, type SealedResult, sealedResultCodec, sealedResults } from '../core/receipt.js';
+import { otherSide } from '../core/rows.js';
+import type { PairOutcome } from '../core/types.js';
+
+export const PROOFS_FILE = 'proofs.jsonl';
+
+/** The most that Node reads from a file at once. */
+export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
+
+const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
+
+const pairCodec = struct<{ sealed: SealedResult; bodyKey: Uint8Array; matches: number }>({
+  sealed: sealedResultCodec,
+  bodyKey: fixed(32, 'key'),
+  matches: varint,
+});
+
+/** The part of a period's end that receipts need. */
+export interface SealedPairs {
+  readonly seal: PeriodSeal | null;
+  /** The party's co-signed results, also those that the seal does not confirm. */
+  readonly completed: readonly CoSignedPair[];
+}
+
+/**
+ * Generates the lines of {@link PROOFS_FILE}.
+ * @param outcomes the confirmed results, in the order of `matched.csv`
+ */
+export function* proofLines(
+  rules: MatchingRules,
+  outcomes: readonly PairOutcome[],
+  { seal, completed }: SealedPairs,
+): Generator<string> {
+  yield `${HEADER}\n`;
+  const [any] = completed;
+  if (!seal || !any) return;
+  const results = sealedResults(seal, any.result[any.outcome.side], completed);
+  for (const outcome of outcomes) {
+    const { result, bodyKey } = completed.find((pair) => pair.outcome.counterparty === outcome.counterparty)!;
+    const contents = leafContents(rules, outcome);
+    if (contents.length === 0) continue;
+    const sealed = results.get(result[otherSide(outcome.side)])!;
+    yield `"${toHex(encode(pairCodec, { sealed, bodyKey, matches: contents.length }))}"\n`;
+    for (const content of contents) yield `"${toHex(content)}"\n`;
+  }
+}
+
+function damaged(reason: string): never {
+  throw new ConcordatError({ code: 'PROOFS_FILE_INVALID', reason }, reason);
+}
+
+function* linesOf(bytes: Uint8Array): Generator<string, undefined> {
+  const decoder = new TextDecoder();
+  for (let start = 0, end = bytes.indexOf(10); end >= 0; start = end + 1, end = bytes.indexOf(10, start))
+    yield decoder.decode(bytes.subarray(start, end)).trimEnd();
+}
+
+/**
+ * Finds a match in the bytes of {@link PROOFS_FILE}. If there is no such match, it returns how many there are.
+ * @param match the number in the first column of `matched.csv`, from 1
+ * @throws `PROOFS_FILE_INVALID`, or an error of the encoding
+ */
+export function findMatch(
+  bytes: Uint8Array,
+  match: number,
+): { source: ReceiptSource; leaf: number } | number {
+  const lines = linesOf(bytes);
+  if (lines.next().value !== HEADER) damaged('its first line is not the header of a file of proofs');
+  const unquoted = (line: string): Uint8Array => fromHex(line.slice(1, -1), 'line');
+  let before = 0;
+  for (const line of lines) {
+    const { sealed, bodyKey, matches } = decode(pairCodec, unquoted(line));
+    const isWanted = match <= before + matches;
+    const contents: Uint8Array[] = [];
+    for (let leaf = 0; leaf < matches; leaf++) {
+      const content = lines.next().value ?? damaged('it ends too early');
+      if (isWanted) contents.push(unquoted(content));
+    }
+    if (isWanted) return { source: { sealed, bodyKey, contents }, leaf: match - before - 1 };
+    before += matches;
+  }
+  return before;
+}

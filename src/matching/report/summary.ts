@@ -1,0 +1,171 @@
+/** The summary of a period among all parties, as `concordat match` prints it. */
+
+import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import { drawTable, label, PAGE_WIDTH } from '../../report/text/layout.js';
+import { byteSize, counted, grouped } from '../../report/text/numbers.js';
+import type { Paint } from '../../report/text/paint.js';
+import { printable } from '../../report/text/printable.js';
+import type { BookRow, MatchKind, PairOutcome } from '../core/types.js';
+import { rateText } from './rates.js';
+
+/** The most parties that the terminal lists. */
+const MAX_LISTED = 12;
+
+const UNCONFIRMED_NOTE =
+  'All rows of an unconfirmed pair count as unpaired. `concordat verify` names those pairs.';
+
+/** A party's rows, and its confirmed results. */
+export interface PartyRun {
+  readonly name: string;
+  readonly adversary: string | null;
+  readonly rows: readonly BookRow[];
+  readonly outcomes: readonly PairOutcome[];
+}
+
+/** The counts of a period. Each match counts once, and each row in one place. */
+export interface MatchingCounts {
+  readonly matches: Readonly<Record<'exact' | 'withinTolerance' | 'withDifferences' | 'grouped', number>>;
+  /** `unpaired` includes the rows of pairs that are not confirmed. */
+  readonly rows: Readonly<Record<'total' | 'unpaired' | 'ambiguous' | 'outsideConsortium', number>>;
+  /** The number of each party's rows that face a member, and of those that are reconciled. */
+  readonly perParty: readonly {
+    readonly name: string;
+    readonly adversary: string | null;
+    readonly rows: number;
+    readonly reconciled: number;
+  }[];
+}
+
+/** Counts the matches and rows of all parties. A pair counts as its honest party has it. */
+export function matchingCounts(parties: readonly PartyRun[]): MatchingCounts {
+  const perParty = new Map(
+    parties.map(({ name, adversary }) => [name, { name, adversary, rows: 0, reconciled: 0 }]),
+  );
+  const kinds = new Map<MatchKind, number>();
+  const rows = { total: 0, unpaired: 0, ambiguous: 0, outsideConsortium: 0 };
+  /** The counterparties with which each party's pair has been counted. */
+  const counted = new Map(parties.map(({ name }) => [name, new Set<string>()]));
+  for (const { name, outcomes } of parties.filter(({ adversary }) => adversary === null))
+    for (const { counterparty, side, matches } of outcomes) {
+      if (counted.get(name)!.has(counterparty)) continue;
+      counted.get(name)!.add(counterparty);
+      counted.get(counterparty)!.add(name);
+      const [first, second] = side === 'first' ? [name, counterparty] : [counterparty, name];
+      for (const match of matches.matches) {
+        kinds.set(match.kind, (kinds.get(match.kind) ?? 0) + 1);
+        if (match.kind === 'with-differences') continue;
+        perParty.get(first)!.reconciled += match.first.length;
+        perParty.get(second)!.reconciled += match.second.length;
+      }
+      for (const kind of ['unpaired', 'ambiguous'] as const)
+        rows[kind] += matches[kind].first.length + matches[kind].second.length;
+    }
+  for (const party of parties)
+    for (const { counterparty } of party.rows) {
+      rows.total++;
+      if (counterparty === party.name || !perParty.has(counterparty)) {
+        rows.outsideConsortium++;
+        continue;
+      }
+      perParty.get(party.name)!.rows++;
+      if (!counted.get(party.name)!.has(counterparty)) rows.unpaired++;
+    }
+  const count = (kind: MatchKind): number => kinds.get(kind) ?? 0;
+  return {
+    matches: {
+      exact: count('exact'),
+      withinTolerance: count('within-tolerance'),
+      withDifferences: count('with-differences'),
+      grouped: count('grouped'),
+    },
+    rows,
+    perParty: [...perParty.values()],
+  };
+}
+
+/** The JSON document of `concordat match`, without its files and notices. */
+export interface MatchingSummary extends MatchingCounts {
+  readonly version: 1;
+  readonly parties: number;
+  readonly agreement: boolean;
+  readonly pairs: { readonly confirmed: number; readonly unconfirmed: number };
+  readonly bytes: { readonly total: number };
+  readonly violations: readonly string[];
+  /** Guesses at mistakes in the rules or the files. */
+  readonly hints: readonly string[];
+}
+
+function statusCounts(
+  statuses: NonNullable<MatchingRules['statuses']>,
+  { matches, rows }: MatchingCounts,
+): string {
+  const reconciled = matches.exact + matches.withinTolerance + matches.grouped;
+  return [
+    `${statuses.reconciled}: ${counted(reconciled, 'match', 'matches')}`,
+    `${statuses.withDifferences}: ${counted(matches.withDifferences, 'match', 'matches')}`,
+    `${statuses.unpaired}: ${counted(rows.unpaired + rows.ambiguous, 'row')}`,
+  ].join('; ');
+}
+
+/** Returns the lines of the summary for a terminal. Parties with the most open rows come first. */
+export function summaryLines(
+  title: string,
+  { statuses }: MatchingRules,
+  summary: MatchingSummary,
+  paint: Paint,
+): string[] {
+  const { matches, rows, pairs, violations } = summary;
+  const isSound = summary.agreement && violations.length === 0;
+  const verdict = isSound
+    ? paint[pairs.unconfirmed > 0 ? 'yellow' : 'green'](
+        `✔ Sealed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')} confirmed`,
+      )
+    : paint.red(summary.agreement ? '✘ A guarantee was violated' : '✘ The period was not sealed');
+  const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, `  ${verdict}`, ''];
+  if (!isSound) return [...heading, ...violations.flatMap((text) => label('Violation', text, paint))];
+  const openOf = (party: MatchingCounts['perParty'][number]): number => party.rows - party.reconciled;
+  const listed = [...summary.perParty].sort((a, b) => openOf(b) - openOf(a)).slice(0, MAX_LISTED);
+  const table = drawTable(
+    [
+      { title: 'party', align: 'left', shrinks: true },
+      ...['rows', 'reconciled', 'open', 'match rate'].map((title) => ({ title, align: 'right' as const })),
+    ],
+    listed.map((party) =>
+      [
+        party.adversary === null ? party.name : `${party.name} (${party.adversary})`,
+        ...[party.rows, party.reconciled, openOf(party)].map(grouped),
+        rateText(party.reconciled, party.rows),
+      ].map((text) => ({ text })),
+    ),
+    PAGE_WIDTH - 2,
+    paint,
+  );
+  const rest = summary.parties - listed.length;
+  return [
+    ...heading,
+    ...label(
+      'Reconciled',
+      `${grouped(matches.exact)} exact, ${grouped(matches.withinTolerance)} within tolerance, ${grouped(matches.grouped)} grouped`,
+      paint,
+    ),
+    ...label(
+      'Open',
+      `${counted(matches.withDifferences, 'match', 'matches')} with differences; ${counted(rows.unpaired, 'row')} unpaired, ${grouped(rows.ambiguous)} ambiguous`,
+      paint,
+    ),
+    ...(pairs.unconfirmed > 0 ? label('', UNCONFIRMED_NOTE, paint) : []),
+    ...(statuses ? label('Statuses', statusCounts(statuses, summary), paint) : []),
+    ...(rows.outsideConsortium > 0
+      ? label(
+          'Outside',
+          `${counted(rows.outsideConsortium, 'row')} whose counterparty is not one of the other parties`,
+          paint,
+        )
+      : []),
+    ...label('Sent', byteSize(summary.bytes.total), paint),
+    ...summary.hints.flatMap((hint) => label('Hint', hint, paint)),
+    '',
+    ...table.map((line) => `  ${line}`),
+    ...(rest > 0 ? [`  and ${grouped(rest)} more with fewer open rows; --json lists all`] : []),
+  ];
+}

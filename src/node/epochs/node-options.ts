@@ -1,0 +1,59 @@
+import type { Suite } from '../../consortium/signing/suite.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Prover } from '../../crypto/proofs/chunk.js';
+import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
+import type { Clock } from '../../host/clock.js';
+import type { Transport } from '../../host/transport/transport.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { OprfOptions } from '../oprf/types.js';
+import type { StoreOptions } from '../storage/store.js';
+import { nodeError } from './node-error.js';
+
+/** The options of a {@link Node}. */
+export interface NodeOptions extends StoreOptions {
+  /** The bank's secret keys, which must match its public keys in the manifest. The node never erases them. */
+  readonly secrets: BankSecrets;
+  /** Authenticated links to the other banks. */
+  readonly transport: Transport;
+  /** The source of timers; `nodeClock` by default. */
+  readonly clock?: Clock;
+  /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */
+  readonly suite?: Suite;
+  /**
+   * The prover, required if the manifest demands proofs: the result of `openProver` from `concordat/zk` for
+   * the manifest's keys. If it fails, `onOutput` receives `refused` with its error code or
+   * `NODE_PROVING_FAILED`, and the epoch continues without this bank's slices.
+   */
+  readonly prover?: Prover & {
+    /** The key under which its proofs verify. */
+    readonly key: VerificationKey;
+  };
+  /** The OPRF settings, required under the `private` profile. */
+  readonly oprf?: OprfOptions | undefined;
+  /** Receives this bank's progress in making the proofs for a draft. */
+  readonly onProving?: (done: number, total: number) => void;
+  /**
+   * Computes an epoch's result. It must be deterministic and the same at every bank. The default applies the
+   * built-in rules.
+   */
+  readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
+  /** Receives each output, after the step that caused it is durable. */
+  readonly onOutput?: (output: Output) => void;
+  /** Called once, with the cause, if the node stops by itself. */
+  readonly onFailure?: (failure: unknown) => void;
+}
+
+/**
+ * Passes an output to the listener.
+ * @throws `NODE_LISTENER_FAILED`
+ */
+export function emitOutput(options: NodeOptions, event: Output): void {
+  try {
+    options.onOutput?.(event);
+  } catch (cause) {
+    const detail = { code: 'NODE_LISTENER_FAILED', output: event.type } as const;
+    throw nodeError(detail, `the listener failed at "${event.type}"`, cause);
+  }
+}

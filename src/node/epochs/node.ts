@@ -1,0 +1,549 @@
+/**
+ * Runs the reconciliation protocol in a real process. The core is a pure state machine, which a `Host` drives. This
+ * folder gives it its store, its callers and its slow work: results, proofs and reads of history.
+ */
+
+import { randomBytes } from 'node:crypto';
+import type { ChainState } from '../../consortium/manifest/chain.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
+import { defaultSuite } from '../../consortium/signing/suite.js';
+import { loadBls } from '../../crypto/bls/load.js';
+import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
+import type { Base, BaseStore } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
+import { reconcileOutcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { type Clock, nodeClock } from '../../host/clock.js';
+import { Host, messageInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
+import { realEnvironment } from '../../host/real-environment.js';
+import type { StoredBases } from '../../host/storage/base-store.js';
+import { channelRefusal, decodeFrame, encodeFrame } from '../../host/transport/channels.js';
+import { Bank } from '../../protocol/bank.js';
+import type { Evidence } from '../../protocol/evidence/format.js';
+import type { Effects, Input, Output, SealedOutput } from '../../protocol/wire/effects.js';
+import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
+import { expectOprfOptions, OprfHost } from '../oprf/host.js';
+import type { NodeOprf } from '../oprf/types.js';
+import { asClaims } from '../storage/claims-segments.js';
+import { BankStore, openBankBases } from '../storage/store.js';
+import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
+import { nodeError, skippedError } from './node-error.js';
+import { emitOutput, type NodeOptions } from './node-options.js';
+import { ownIndex } from './own-keys.js';
+import { expectProver, ProofRunner } from './proof-runner.js';
+import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './wait.js';
+
+export type { NodeOptions };
+
+/** A call of `Node.reconcile` that waits for its seal. */
+interface PendingEpoch {
+  readonly resolve: (sealed: SealedOutput) => void;
+  readonly reject: (error: unknown) => void;
+  readonly claims: Claims;
+  readonly run: number | undefined;
+  readonly expectedEpoch: number | undefined;
+  /** The epoch that the bank started with these claims; null until then. */
+  epoch: number | null;
+}
+
+/** A call of `Node.signReconfiguration` that waits for the bank's signature. */
+interface PendingSignature {
+  readonly epoch: number;
+  readonly resolve: (signed: ReconfigurationSignature) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** An input of the bank, or one that the node handles on the bank's behalf. */
+type NodeInput =
+  | Input
+  /** Causes a batch, in which a pending call of `Node.reconcile` can advance. */
+  | { readonly type: 'wake' }
+  | { readonly type: 'sign-successor'; readonly successor: Manifest; readonly pending: PendingSignature };
+
+/** Puts a step's messages on their channel. A broadcast names the same bytes for every receiver, and is copied once. */
+function framed(effects: Effects): Effects {
+  const frames = new Map<Uint8Array, Uint8Array>();
+  const send = effects.send.map(({ to, bytes }) => {
+    const frame = frames.get(bytes) ?? encodeFrame('epochs', bytes);
+    frames.set(bytes, frame);
+    return { to, bytes: frame };
+  });
+  return { ...effects, send };
+}
+
+/** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
+const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
+  claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims };
+
+/**
+ * One bank in a process: a {@link Bank} with its durable store, its links and its timers.
+ *
+ * The node stops at the first failure of its store or its hardware token. It then sends nothing more, and pending calls reject with
+ * that failure.
+ */
+export class Node {
+  readonly #host: Host<NodeInput, Effects>;
+  readonly #receiveMessage: Receiver;
+  readonly #historyRequests = new HistoryRequestQueue();
+  readonly #reconfigurations = new Set<PendingSignature>();
+  readonly #clock: Clock;
+  readonly #proofs: ProofRunner;
+  #oprf: OprfHost | null = null;
+  /** The pending calls of `reconcile`. At most one has started, and at most one waits to move its epoch. */
+  #calls: PendingEpoch[] = [];
+  #failure: unknown = null;
+  #closing: Promise<void> | null = null;
+  /** The call whose claims are prepared, held until this bank may start it. */
+  #ready: PendingEpoch | null = null;
+  /** The call whose records the last write has stored. The next batch begins by starting it. */
+  #stored: { readonly call: PendingEpoch; readonly claims: Claims } | null = null;
+
+  private constructor(
+    private readonly options: NodeOptions,
+    private readonly store: BankStore,
+    private readonly storedBases: StoredBases,
+    private readonly core: Bank,
+  ) {
+    this.#clock = options.clock ?? nodeClock;
+    this.#host = new Host<NodeInput, Effects>(
+      {
+        step: (inputs) =>
+          [...this.#startStored(), ...inputs.flatMap((input) => this.#step(input))].map(framed),
+        write: (steps) => this.#write(steps),
+        report: (step) => this.#report(step),
+        onFailure: (failure) => this.#stop(failure),
+      },
+      realEnvironment((to, frame) => options.transport.send(to, frame), this.#clock),
+    );
+    this.#receiveMessage = this.#host.connect(options.manifest.size, messageInput);
+    this.#proofs = new ProofRunner(options, (refusal) => emitOutput(options, refusal));
+  }
+
+  /**
+   * Opens the store, restores the bank from it, starts listening, and asks the other banks for the seals that
+   * it missed.
+   * @throws {@link NodeError}, `LogError`, `OprfHostError` or `OprfProtocolError`
+   */
+  static async open(options: NodeOptions): Promise<Node> {
+    const { manifest, bank, secrets } = options;
+    const suite = options.suite ?? defaultSuite(await loadBls());
+    const index = ownIndex(manifest, bank, secrets, suite);
+    expectProver(options);
+    expectOprfOptions(options);
+    const store = await BankStore.open(options);
+    let oprf: OprfHost | null = null;
+    let bases: StoredBases | null = null;
+    try {
+      bases = openBankBases(options);
+      const { chain, entries: log } = store;
+      const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
+      const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });
+      const node = new Node(options, store, bases, core);
+      if (manifest.oprf) {
+        const send = (to: number, message: Uint8Array) =>
+          options.transport.send(to, encodeFrame('oprf', message));
+        oprf = new OprfHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
+          node.#stop(error),
+        );
+        node.#oprf = oprf;
+        await oprf.open();
+      }
+      await options.transport.start((from, bytes) => node.#receive(from, bytes));
+      node.#host.add({ type: 'catch-up' });
+      return node;
+    } catch (error) {
+      bases?.close();
+      await Promise.all([oprf?.close(error), store.close()]);
+      throw error;
+    }
+  }
+
+  /**
+   * The chain state after the last seal. After `ConfigurationHistory.succeed`, the store for the successor
+   * manifest starts from it.
+   */
+  get next(): ChainState {
+    return this.core.next;
+  }
+
+  /** The epoch in progress, or else the next one to start. */
+  get epoch(): number {
+    return this.core.chain.epoch;
+  }
+
+  /** The base of the first unsealed epoch, or null while the bank fetches it. */
+  get base(): Base | null {
+    return this.core.base;
+  }
+
+  /** The bases that the bank holds. They are readable until the node is closed. */
+  get bases(): BaseStore {
+    return this.storedBases;
+  }
+
+  /** Whether this bank is following the protocol without signing, because it lost its log. */
+  get abstains(): boolean {
+    return this.core.abstains;
+  }
+
+  /** The number of bytes of incomplete last records that were dropped when the store was opened. */
+  get droppedBytes(): number {
+    return this.store.dropped.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** The evidence that this bank holds of other banks' faults. */
+  get evidence(): readonly Evidence[] {
+    return this.core.evidence;
+  }
+
+  /** The node's OPRF client and server; null under the `shared` profile. */
+  get oprf(): NodeOprf | null {
+    return this.#oprf;
+  }
+
+  /** The error that stopped the node; null while it runs. */
+  get failure(): unknown {
+    return this.#failure;
+  }
+
+  /** Waits until every input received so far has been handled and is durable. */
+  async settled(): Promise<void> {
+    while (!this.#host.isIdle || this.#oprf?.isIdle === false)
+      await Promise.all([this.#host.settled(), this.#oprf?.settled()]);
+  }
+
+  /**
+   * Takes part in the next epoch with a whole dataset, or with claims against {@link Node.base}, and waits for
+   * its seal. After a restart in the middle of an epoch, pass the same records again, or those of a later `run`.
+   * Pass plain records: under the private profile, the node first requests the
+   * missing OPRF evaluations, waiting for budget renewals if necessary.
+   *
+   * A bank that lost its log starts only after enough other banks have replied. `outcome` is null if this
+   * bank is behind; otherwise compare its `root` with `seal.root` before you use it. A result may be
+   * delivered again after a crash.
+   *
+   * `signal` and `timeoutMs` end the wait with `NODE_WAIT_OVER`. An epoch that has not started is cancelled.
+   * One that has started continues, because the other banks rely on what this bank has signed. Its seal then
+   * arrives as the output `sealed`, and the node is busy until then. After a seal, keep the node open for
+   * `lingerMs` to serve the other banks.
+   *
+   * @throws {@link NodeError}; `WAL_CONFLICT` if this bank leads and the records differ from those before the
+   * restart (a bank that does not lead is left out of the inputs instead); or the error that stopped the node
+   */
+  async reconcile(records: Dataset | Claims, wait: WaitOptions = {}): Promise<SealedOutput> {
+    expectWait(wait);
+    if (this.#failure) throw this.#failure;
+    if (this.#isBusyFor(wait))
+      throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
+    if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
+    const { run, epoch: expectedEpoch } = wait;
+    const claims = asClaims(records, this.bases);
+    const sealed = new Promise<SealedOutput>((resolve, reject) => {
+      this.#calls.push({ resolve, reject, claims, run, expectedEpoch, epoch: null });
+    });
+    const call = this.#calls.at(-1)!;
+    this.#replace((earlier) => earlier.epoch === null, call);
+    void this.#prepare(call);
+    return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(call, by));
+  }
+
+  /** Whether `reconcile` refuses these options, because they do not move the pending epoch. */
+  #isBusyFor({ epoch, run = 0 }: WaitOptions): boolean {
+    const last = this.#calls.at(-1);
+    if (!last) return false;
+    const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
+    return run <= (last.run ?? Infinity) || (epoch ?? pendingEpoch) !== pendingEpoch;
+  }
+
+  /** The pending call that the bank has started. */
+  get #started(): PendingEpoch | undefined {
+    return this.#calls.findLast(({ epoch }) => epoch !== null);
+  }
+
+  /** Rejects the selected calls, because `call` has replaced them. */
+  #replace(isReplaced: (earlier: PendingEpoch) => boolean, call: PendingEpoch): void {
+    const detail = { code: 'NODE_RUN_REPLACED', epoch: this.core.next.epoch, run: call.run ?? 0 } as const;
+    for (const earlier of this.#calls.filter((each) => each !== call && isReplaced(each))) {
+      this.#cancel(earlier);
+      earlier.reject(
+        nodeError(detail, `the call for run ${detail.run} has replaced this one, and gets the seal`),
+      );
+    }
+  }
+
+  async #prepare(call: PendingEpoch): Promise<void> {
+    try {
+      if (this.#oprf) await this.#oprf.prepare(call.claims);
+      if (this.#calls.at(-1) === call) this.#ready = call;
+      this.#host.add({ type: 'wake' });
+    } catch (error) {
+      this.#cancel(call);
+      call.reject(error);
+    }
+  }
+
+  /** Forgets a pending call. */
+  #cancel(call: PendingEpoch): void {
+    this.#calls = this.#calls.filter((other) => other !== call);
+    if (this.#ready === call) this.#ready = null;
+  }
+
+  /** Handles the end of the caller's wait: cancels the call unless it has started, and returns the error. */
+  #abandon(call: PendingEpoch, by: WaitEnd): unknown {
+    if (this.#calls.at(-1) === call) this.#oprf?.abandon();
+    if (call.epoch === null) this.#cancel(call);
+    return this.#waitOver(by, call.epoch !== null);
+  }
+
+  #waitOver(by: WaitEnd, began: boolean): unknown {
+    const text = began ? 'the epoch continues' : 'the epoch had not started, and is cancelled';
+    return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `stopped waiting: ${text}`);
+  }
+
+  /**
+   * Signs that `successor` replaces this manifest from `epoch` on, and resolves once that is durable. See
+   * `reconfigurationStatement` for what the signature promises. The signatures of a quorum make a
+   * `Reconfiguration`.
+   * @throws `WAL_CONFLICT` if this bank has signed another successor, or anything in that epoch or a later
+   * one; `WAL_TOO_FAR_AHEAD` if that epoch is more than one after the next to be sealed
+   */
+  signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
+    if (this.#failure) return Promise.reject(this.#failure);
+    return new Promise((resolve, reject) => {
+      const pending = { epoch, resolve, reject };
+      this.#reconfigurations.add(pending);
+      this.#host.add({ type: 'sign-successor', successor, pending });
+    });
+  }
+
+  /**
+   * Withdraws the records of a run because they have grown too old. The bank finishes the view that is using
+   * them, and any value that may have been decided, but offers them for no other draft. The call of
+   * {@link Node.reconcile} stays pending until the epoch is sealed or a call for a later run replaces it.
+   */
+  withdraw(epoch: number, run: number): void {
+    this.#host.add({ type: 'withdraw', epoch, run });
+  }
+
+  /** Deletes the bases that were stored before the one with this root, once no other bank is fetching one. */
+  pruneBases(before: Uint8Array): void {
+    this.#host.add({ type: 'prune-bases', before });
+  }
+
+  /** Asks the other banks again for missed seals. Call it after a known loss of connectivity. */
+  catchUp(): void {
+    this.#host.add({ type: 'catch-up' });
+  }
+
+  /**
+   * Returns a page of encoded sealed epochs from `epoch` on, or null if the stored history starts later.
+   * @throws `LogError`
+   */
+  history(epoch: number): Promise<Uint8Array[] | null> {
+    return this.store.page(epoch);
+  }
+
+  /** Stops listening, handles the inputs already received, and closes the store. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    const closed = nodeError({ code: 'NODE_CLOSED' }, 'the node is closed');
+    this.#oprf?.drain();
+    this.#proofs.close();
+    if (!this.#failure) await this.options.transport.stop();
+    await this.settled();
+    const clean = this.#failure === null;
+    this.#stop(closed);
+    try {
+      // The caller has received the result of the finished epoch, so it must not be delivered again on
+      // reopening.
+      if (clean && this.core.next.epoch > this.store.chain.epoch)
+        await this.store.advance(this.core.next, []);
+    } finally {
+      this.storedBases.close();
+      await Promise.all([this.#oprf?.close(closed), this.store.close()]);
+    }
+  }
+
+  #receive(from: number, bytes: Uint8Array): void {
+    if (this.#failure || !this.options.manifest.banks[from]) return;
+    try {
+      const { channel, message } = decodeFrame(bytes);
+      if (channel === 'oprf' && this.#oprf) this.#oprf.receive(from, message);
+      else if (channel !== 'epochs') emitOutput(this.options, channelRefusal(from, channel));
+      else if (this.#receiveMessage(from, message) === 'full')
+        emitOutput(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
+    } catch (error) {
+      this.#stop(error);
+    }
+  }
+
+  #step(input: NodeInput): Effects[] {
+    if (input.type === 'wake') return [];
+    if (input.type === 'sign-successor') return this.#signSuccessor(input.successor, input.pending);
+    if ('request' in input) this.#historyRequests.answered();
+    return [this.core.step(input)];
+  }
+
+  /** Asks the bank for its signature. A refusal concerns only the caller, but a failed token stops the node. */
+  #signSuccessor(successor: Manifest, pending: PendingSignature): Effects[] {
+    try {
+      return [this.core.step({ type: 'reconfigure', epoch: pending.epoch, successor })];
+    } catch (error) {
+      if (error instanceof DeviceError) throw error;
+      this.#reconfigurations.delete(pending);
+      pending.reject(error);
+      return [];
+    }
+  }
+
+  /**
+   * Makes the steps durable. Seals are written first, because a log ahead of the history would leave the bank
+   * unable to prove its chain.
+   */
+  async #write(steps: readonly Effects[]): Promise<void> {
+    const { store, core } = this;
+    if (this.#oprf) await this.#oprf.recordProgress();
+    for (const event of steps.flatMap((step) => step.output)) {
+      if (event.type === 'sealed') await store.appendSeal(event);
+      if (event.type === 'skipped') await store.skip(event.chain.epoch);
+    }
+    const entries = steps.flatMap((step) => step.persist);
+    if (core.chain.epoch > store.chain.epoch) await store.advance(core.chain, entries);
+    else await store.append(entries);
+    if (this.#ready && !core.hasAmnesia) await this.#storeCall(this.#ready);
+  }
+
+  /**
+   * Stores a call's records for the next batch to start with. It is part of a write, because a step between
+   * storing and starting could change the epoch, or the runs that the bank still needs.
+   */
+  async #storeCall(call: PendingEpoch): Promise<void> {
+    const claims = this.#oprf ? await this.#oprf.withOutputs(call.claims) : call.claims;
+    await this.#storeRun(call, claims);
+    this.#stored = { call, claims };
+    this.#host.add({ type: 'wake' });
+  }
+
+  /** Starts the call whose records are stored, unless it has ended or was replaced meanwhile. */
+  #startStored(): Effects[] {
+    const stored = this.#stored;
+    this.#stored = null;
+    return stored?.call === this.#ready ? this.#start(stored.call, stored.claims) : [];
+  }
+
+  /** Whether the started epoch has just been sealed. A call that was to move it resolves with that seal. */
+  get #isSealPending(): boolean {
+    return (this.#started?.epoch ?? Infinity) < this.core.next.epoch;
+  }
+
+  /** Stores the records of a call that names a run, unless the bank has already committed to stored ones. */
+  async #storeRun({ run, expectedEpoch }: PendingEpoch, claims: Claims): Promise<void> {
+    const { next, committedRuns, neededRuns } = this.core;
+    if (run === undefined || this.#isSealPending || (expectedEpoch ?? next.epoch) !== next.epoch) return;
+    if (committedRuns.includes(run) && this.store.runs.has(next.epoch, run)) return;
+    await this.store.runs.store(next.epoch, run, claims, neededRuns);
+  }
+
+  async #loadRun(epoch: number, run: number): Promise<Input> {
+    const claims = await this.store.runs.load(epoch, run, this.bases);
+    if (!claims)
+      emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
+    return { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) };
+  }
+
+  /**
+   * Starts the epoch, or moves it to a later run. This fails only for the wrong epoch or a conflict with the log, before anything is
+   * signed.
+   */
+  #start(call: PendingEpoch, claims: Claims): Effects[] {
+    this.#ready = null;
+    if (this.#isSealPending) return [];
+    try {
+      const { expectedEpoch, run } = call;
+      expectEpoch(expectedEpoch, this.core.next.epoch);
+      const { epoch } = this.core.next;
+      const steps = [this.core.step({ type: 'start', ...inputOf(claims), run })];
+      call.epoch = epoch;
+      this.#replace(() => true, call);
+      return steps;
+    } catch (error) {
+      if (error instanceof DeviceError) throw error;
+      this.#cancel(call);
+      call.reject(error);
+      return [];
+    }
+  }
+
+  #report({ output }: Effects): void {
+    for (const event of output) this.#onOutput(event);
+    const request = this.#historyRequests.next();
+    if (request) this.#host.track(readHistoryResponse(this.store, request));
+  }
+
+  #onOutput(event: Output): void {
+    const work = this.#proofs.onOutput(event);
+    if (work) this.#host.track(work);
+    // A proof request contains secret witnesses, which a listener might log.
+    if (event.type === 'prove') return;
+    if (event.type === 'reconcile') this.#host.track(this.#reconcile(event.epoch, event.request));
+    if (event.type === 'records-request') this.#host.track(this.#loadRun(event.epoch, event.run));
+    if (event.type === 'history-request') this.#historyRequests.add(event.request);
+    // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
+    // other banks have replied.
+    if (event.type === 'amnesia') {
+      this.#ready ??= this.#started ?? null;
+      this.#host.add({ type: 'wake' });
+    }
+    emitOutput(this.options, event);
+    if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
+    if (event.type === 'reconfiguration-signed')
+      for (const pending of this.#reconfigurations)
+        if (pending.epoch === event.epoch && this.#reconfigurations.delete(pending))
+          pending.resolve(event.signed);
+    const started = this.#started?.epoch ?? Infinity;
+    if (event.type === 'skipped' && started < event.chain.epoch)
+      for (const { reject } of this.#takeCalls()) reject(skippedError(started, event.chain.epoch));
+    if (event.type === 'sealed' && started === event.epoch)
+      for (const { resolve } of this.#takeCalls()) resolve(event);
+  }
+
+  /** Removes and returns all pending calls of `reconcile`. */
+  #takeCalls(): PendingEpoch[] {
+    this.#ready = null;
+    return this.#calls.splice(0);
+  }
+
+  async #reconcile(epoch: number, request: ReconcileRequest): Promise<Input | null> {
+    try {
+      const compute = this.options.reconcile ?? reconcileOutcome;
+      return { type: 'reconciled', epoch, outcome: await compute(request) };
+    } catch (cause) {
+      const text = `the result of epoch ${epoch} was not computed: ${String(cause)}`;
+      for (const { reject } of this.#takeCalls())
+        reject(nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause));
+      return null;
+    }
+  }
+
+  /** Stops the node for good, and rejects all pending calls. */
+  #stop(failure: unknown): void {
+    if (this.#failure) return;
+    this.#failure = failure;
+    this.#host.stop(failure);
+    this.#proofs.close();
+    this.#oprf?.stop(failure);
+    for (const { reject } of this.#reconfigurations) reject(failure);
+    this.#reconfigurations.clear();
+    for (const { reject } of this.#takeCalls()) reject(failure);
+    if (isConcordatError(failure, 'NODE_CLOSED')) return;
+    void this.options.transport.stop();
+    this.options.onFailure?.(failure);
+  }
+}

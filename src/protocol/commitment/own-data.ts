@@ -1,0 +1,269 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { StatisticsMode } from '../../consortium/manifest/parameters.js';
+import { runParts } from '../../consortium/signing/run.js';
+import {
+  concatBytes,
+  type Erasable,
+  eraseBytes,
+  erasedError,
+  toHex,
+  uint64,
+  utf8,
+} from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
+import { fillKeyStream } from '../../crypto/hashes/key-stream.js';
+import { leafHashes } from '../../crypto/merkle/layers.js';
+import * as merkle from '../../crypto/merkle/merkle.js';
+import * as pedersen from '../../crypto/sharing/pedersen.js';
+import type { Base } from '../../data/base/base.js';
+import type { Claims } from '../../data/base/claims.js';
+import { encodeWireRecord } from '../../data/oprf/wire-record.js';
+import { DIGEST } from '../../data/records/record-store.js';
+import { copyDigest } from '../../data/records/records-root.js';
+import { statisticsToScalars } from '../../data/records/statistics.js';
+import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
+import {
+  claimCount,
+  claimsRoot,
+  type NumberedClaims,
+  numberClaims,
+  tableStatistics,
+} from '../../data/sketch/numbered-claims.js';
+import type { OpenedRecord, StatisticsOpening } from './commitment.js';
+import { CommonClaims, KeyedClaims } from './keyed-claims.js';
+
+/** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
+export type OwnDataError = {
+  /** The bank tried to open a record that it does not hold. */
+  readonly code: 'OWN_DATA_NO_RECORD';
+  readonly id: string;
+};
+
+function noRecord(id: string): never {
+  throw new ConcordatError<OwnDataError>(
+    { code: 'OWN_DATA_NO_RECORD', id },
+    `no record has the key id ${id}`,
+  );
+}
+
+/** Records of one bank, with the proof that it committed to them. */
+export interface RecordOpenings {
+  readonly records: readonly OpenedRecord[];
+  /** The sketch item of each record (24 bytes), in the same order. */
+  readonly items: readonly Uint8Array[];
+  /** The Merkle multiproof of the records' leaves, by ascending index. */
+  readonly proof: readonly Uint8Array[];
+}
+
+/**
+ * The consortium, bank, epoch and run for which secrets are derived from a bank's vault key. Different scopes
+ * give independent secrets, even for the same records.
+ */
+export interface OwnDataScope {
+  /**
+   * The manifest's digest, 32 bytes. It differs for another consortium, a dry run and a successor manifest.
+   */
+  readonly consortiumId: Uint8Array;
+  /** The bank's index in that manifest. */
+  readonly bank: number;
+  readonly epoch: number;
+  /** The run; 0 by default. */
+  readonly run?: number;
+}
+
+/** Returns the scope of a bank in one run of an epoch under a manifest. */
+export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: number, run = 0): OwnDataScope {
+  return { consortiumId, bank, epoch, run };
+}
+
+/**
+ * A bank's claims against the base in one run of an epoch, with the Merkle tree, statistics and secrets that are
+ * derived from them.
+ *
+ * Salts, blinding factors and the randomness for dispersal come from one secret, which depends on the vault
+ * key, the scope, the base and the claims. Two Pedersen commitments with the same blinding reveal the difference of
+ * their values, which can be guessed. So no secret may repeat if anything differs, and every secret must
+ * repeat if nothing does, as after a restart.
+ */
+export class OwnData implements Erasable {
+  /** The run that the records are for. */
+  readonly run: number;
+  readonly claims: NumberedClaims;
+  readonly #secret: Uint8Array;
+  #isErased = false;
+  #keyed: KeyedClaims | null = null;
+  /**
+   * The Merkle tree over the salted claims, built on first use. It stores no leaves: a proof recomputes the
+   * nearby leaves that it needs.
+   */
+  #tree: merkle.MerkleTree | null = null;
+  #columns: readonly bigint[] | null = null;
+  #common: CommonClaims | null = null;
+  #longestRecord: number | null = null;
+
+  /** @param vault the bank's 32-byte secret for salts and blinding factors; it is not retained */
+  constructor(claims: Claims, vault: Uint8Array, { consortiumId, bank, epoch, run = 0 }: OwnDataScope) {
+    const root = claimsRoot(claims);
+    const scope = [consortiumId, uint64(bank), uint64(epoch)];
+    this.run = run;
+    this.claims = numberClaims(claims);
+    this.#secret = keyedHash('epoch-secret', vault, ...scope, root, ...runParts(run));
+  }
+
+  /** The base of the epoch. */
+  get base(): Base {
+    return this.claims.base;
+  }
+
+  /** The number of claims: records and removals. */
+  get claimCount(): number {
+    return claimCount(this.claims);
+  }
+
+  /**
+   * Overwrites the secret. Methods that need it then throw `KEYS_ERASED`, because anybody could derive values
+   * from zeros.
+   */
+  erase(): void {
+    this.#isErased = true;
+    eraseBytes(this.#secret);
+  }
+
+  /**
+   * Returns the Merkle root over the claimed records in key-digest order, followed by the removals. Each leaf has its own 256-bit salt, because
+   * account numbers and amounts can be guessed, and an unsalted leaf in an inclusion proof would confirm a
+   * guess.
+   */
+  dataRoot(): Uint8Array {
+    return this.#dataTree().root;
+  }
+
+  /**
+   * Opens the claimed records with these key ids: each with its index and salt, and one proof for all of them under
+   * the data root. The proof reveals nothing about other records, because its nodes are hashes of salted
+   * leaves.
+   *
+   * @param ids distinct key ids under `sketchKey`, 8 bytes each; the records are returned in this order
+   * @throws `OWN_DATA_NO_RECORD` for an unknown id; `MerkleError` for a repeated one.
+   */
+  openings(sketchKey: Uint8Array, ids: readonly Uint8Array[]): RecordOpenings {
+    const keyed = this.keyed(sketchKey);
+    const found = ids.map((id) => keyed.find(toHex(id)) ?? noRecord(toHex(id)));
+    const indices = found.map(({ index }) => index).sort((a, b) => a - b);
+    return {
+      records: found.map(({ index, entry }) => ({
+        index,
+        salt: this.#salts(index, 1),
+        record: encodeWireRecord(entry),
+      })),
+      items: found.map(({ version }, i) => concatBytes(ids[i]!, version)),
+      proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
+    };
+  }
+
+  /** Returns the length in bytes of the longest record, in canonical form, of the base and the claims. */
+  longestRecord(): number {
+    const { store, rows } = this.claims.records;
+    const buffer = new Uint8Array(MAX_RECORD_BYTES);
+    this.#longestRecord ??= rows.reduce(
+      (longest, row) => Math.max(longest, store.write(row, buffer, 0)),
+      this.base.longestRecord,
+    );
+    return this.#longestRecord;
+  }
+
+  /** Returns the secret opening of {@link OwnData.statisticsCommitment}. It has no values in mode `none`. */
+  statistics(mode: StatisticsMode): StatisticsOpening {
+    const half = (part: number) => this.#derive('blinding', utf8(mode), Uint8Array.of(part));
+    return {
+      values: mode === 'none' ? [] : this.#columnScalars(),
+      blinding: pedersen.blinding(concatBytes(half(0), half(1))),
+    };
+  }
+
+  /**
+   * Returns the Pedersen vector commitment (32 bytes) to the count, sum and sum of squares of every numeric
+   * column of the bank's whole table.
+   */
+  statisticsCommitment(mode: StatisticsMode): Uint8Array {
+    const { values, blinding } = this.statistics(mode);
+    return pedersen.commit(values, blinding);
+  }
+
+  /**
+   * Derives 32 secret pseudo-random bytes. They are the same after a restart, and differ for other records or
+   * another scope, purpose or context.
+   */
+  entropy(purpose: 'payload' | 'statistics' | 'proof', context: Uint8Array): Uint8Array {
+    return this.#derive('slices', utf8(purpose), context);
+  }
+
+  /** Returns the claims indexed under a view's sketch key. The last result is cached. */
+  keyed(sketchKey: Uint8Array): KeyedClaims {
+    const name = toHex(sketchKey);
+    if (this.#keyed?.name !== name) this.#keyed = new KeyedClaims(name, sketchKey, this.claims, this.run);
+    return this.#keyed;
+  }
+
+  /**
+   * Returns the common claims, which are all claims except those with the given key ids (hex). The last
+   * result is cached.
+   */
+  common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonClaims {
+    const keyed = this.keyed(sketchKey);
+    if (!this.#common?.matches(keyed, excluded)) this.#common = new CommonClaims(keyed, excluded);
+    return this.#common;
+  }
+
+  #columnScalars(): readonly bigint[] {
+    this.#columns ??= statisticsToScalars(tableStatistics(this.claims));
+    return this.#columns;
+  }
+
+  #derive(domain: HashDomain, ...parts: Uint8Array[]): Uint8Array {
+    if (this.#isErased) throw erasedError();
+    return keyedHash(domain, this.#secret, ...parts);
+  }
+
+  /**
+   * Returns the salts of `count` leaves, starting at index `from`. Each salt is 32 bytes of one ChaCha20 key
+   * stream (RFC 8439).
+   */
+  #salts(from: number, count: number): Uint8Array {
+    const key = this.#derive('leaf-salt');
+    const skipped = DIGEST * (from % 2);
+    const stream = new Uint8Array(skipped + DIGEST * count);
+    fillKeyStream(key, from >>> 1, stream);
+    eraseBytes(key, stream.subarray(0, skipped));
+    return stream.subarray(skipped);
+  }
+
+  #dataTree(): merkle.MerkleTree {
+    if (!this.#tree && this.#isErased) throw erasedError();
+    this.#tree ??= new merkle.MerkleTree({
+      size: this.claimCount,
+      leaves: (from, count) => this.#saltedLeaves(from, count),
+    });
+    return this.#tree;
+  }
+
+  /**
+   * Returns the leaves of `count` claims, starting at index `from`. A record has its `recordLeaf`. A removal has
+   * the row's number in place of the record, and is never opened.
+   */
+  #saltedLeaves(from: number, count: number): Uint8Array {
+    const { records, removed } = this.claims;
+    const { store, rows } = records;
+    const salts = this.#salts(from, count);
+    const leaves = leafHashes(count, (i, memory, at) => {
+      const end = copyDigest(salts, i, memory, at);
+      if (from + i < rows.length) return store.write(rows[from + i]!, memory, end);
+      const number = uint64(removed[from + i - rows.length]!);
+      memory.set(number, end);
+      return end + number.length;
+    });
+    eraseBytes(salts);
+    return leaves;
+  }
+}

@@ -1,0 +1,117 @@
+import { runParts } from '../../consortium/signing/run.js';
+import { compareBytes, concatBytes, fromHex, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { DIGEST } from '../../data/records/record-store.js';
+import type { KeyIds } from '../../data/sketch/key-ids.js';
+import type { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
+
+/**
+ * The differences of another bank's claims from this bank's: for each key id (hex), its version digest, or
+ * null if it has no claim.
+ */
+export type VersionDifferences = ReadonlyMap<string, Uint8Array | null>;
+
+/** The target number of records in a bucket. */
+const BUCKET_SIZE = 32;
+
+/** This bank's sketch items grouped into buckets. */
+interface Buckets {
+  /** The positions of all items, in ascending order of key id. */
+  readonly positions: Uint32Array;
+  /** The start of each bucket in `positions`, and then the end of the last. */
+  readonly starts: Uint32Array;
+  /** The digest of each bucket, 32 bytes. */
+  readonly digests: Uint8Array;
+}
+
+/**
+ * Computes a collision-resistant digest of all claims that a bank makes under a sketch key. A sketch alone
+ * does not bind them: the leader knows the sketch key, and could choose false versions whose sums equal the
+ * true ones in every symbol.
+ *
+ * The digest also covers the run. A bank signs it with its sketch and in an inclusion request, so neither can
+ * be presented beside the bank's commitment of another run.
+ *
+ * Claims are hashed in buckets by key id. The leader computes the digest of every bank, and rehashes only
+ * the buckets in which that bank differs from it.
+ */
+export class RecordsDigest {
+  readonly #bucketsByBits = new Map<number, Buckets>();
+
+  /**
+   * @param items this bank's claims under the sketch key
+   * @param ids their key ids, without duplicates
+   */
+  constructor(
+    private readonly items: SketchItems,
+    private readonly ids: KeyIds,
+    private readonly run: number,
+  ) {}
+
+  /**
+   * Returns the number and the digest (32 bytes) of the claims that have these differences from this
+   * bank's.
+   */
+  of(differences: VersionDifferences = new Map()): { readonly records: number; readonly digest: Uint8Array } {
+    let records = this.items.size;
+    for (const [id, version] of differences)
+      if ((version !== null) !== this.ids.find(id) >= 0) records += version === null ? -1 : 1;
+    const bits = Math.max(0, Math.ceil(Math.log2(records / BUCKET_SIZE)));
+    const changed = new Map<number, string[]>();
+    for (const id of differences.keys()) {
+      const bucket = bucketOf(Number.parseInt(id.slice(0, 8), 16), bits);
+      const ids = changed.get(bucket);
+      if (ids) ids.push(id);
+      else changed.set(bucket, [id]);
+    }
+    const { positions, starts, digests } = this.#bucketsOf(bits);
+    const parts = digests.slice();
+    for (const [bucket, ids] of changed) {
+      const gone = new Set(ids.map((id) => this.ids.find(id)));
+      const kept = [...positions.subarray(starts[bucket], starts[bucket + 1])].filter(
+        (position) => !gone.has(position),
+      );
+      const others = ids.flatMap((id) => {
+        const version = differences.get(id);
+        return version ? [concatBytes(fromHex(id), version)] : [];
+      });
+      const items = [...kept.map((position) => this.items.table.bytes(position)), ...others];
+      parts.set(hash('sketched-records', joinBytes(items.sort(compareBytes))), DIGEST * bucket);
+    }
+    return {
+      records,
+      digest: hash('sketched-records', uint64(records), parts, ...runParts(this.run)),
+    };
+  }
+
+  #bucketsOf(bits: number): Buckets {
+    const known = this.#bucketsByBits.get(bits);
+    if (known) return known;
+    const { items, ids } = this;
+    // A counting sort puts the items into their buckets without an object for any of them.
+    const starts = new Uint32Array(2 ** bits + 1);
+    for (let position = 0; position < items.size; position++)
+      starts[bucketOf(ids.prefix(position), bits) + 1]!++;
+    for (let bucket = 1; bucket < starts.length; bucket++) starts[bucket]! += starts[bucket - 1]!;
+    const positions = new Uint32Array(items.size);
+    const next = starts.slice();
+    for (let position = 0; position < items.size; position++)
+      positions[next[bucketOf(ids.prefix(position), bits)]!++] = position;
+    const digests = new Uint8Array(DIGEST * 2 ** bits);
+    let joined = new Uint8Array(0);
+    for (let bucket = 0; bucket < 2 ** bits; bucket++) {
+      const held = positions.subarray(starts[bucket], starts[bucket + 1]).sort((a, b) => ids.compare(a, b));
+      const length = SKETCH_ITEM_LENGTH * held.length;
+      if (length > joined.length) joined = new Uint8Array(2 * length);
+      for (let i = 0; i < held.length; i++) items.table.write(held[i]!, joined, SKETCH_ITEM_LENGTH * i);
+      digests.set(hash('sketched-records', joined.subarray(0, length)), DIGEST * bucket);
+    }
+    const buckets = { positions, starts, digests };
+    this.#bucketsByBits.set(bits, buckets);
+    return buckets;
+  }
+}
+
+/** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
+const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));

@@ -1,0 +1,110 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Base, BaseRow } from '../../data/base/base.js';
+import { claimIn, isBaseRowId } from '../../data/conflict/base-version.js';
+import {
+  type ConflictRow,
+  type ConflictTable,
+  conflictTableCodec,
+  type TableRule,
+} from '../../data/conflict/conflict.js';
+import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
+import { baseRowOf } from '../../data/sketch/numbered-claims.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
+import type { EpochContext } from '../context.js';
+import type { ClaimedVersions } from '../slices/slice-header.js';
+import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
+import type { VerifiedNewView } from './new-view.js';
+
+/**
+ * A draft with its decoded conflict table and everything that follows from it. It is not yet validated: see
+ * `checkDraft`.
+ */
+export interface DecodedDraft {
+  readonly draft: DraftProposal;
+  /** The `draftDigest` of its header. */
+  readonly digest: Uint8Array;
+  readonly newView: VerifiedNewView;
+  readonly table: ConflictTable;
+  /** The rows of the table by key id in hex. */
+  readonly rows: ReadonlyMap<string, ConflictRow>;
+  /** The base's row for each row of the table whose key the base has. */
+  readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
+  readonly plan: DisclosurePlan;
+  /** The indices of the banks that deal under the draft, ascending. If statistics are on, all inputs deal. */
+  readonly dealers: readonly number[];
+}
+
+/**
+ * Decodes a draft. Returns null if it is malformed, or if its table names a row that the base lacks.
+ * @param newView the verified VRF proofs of the draft's view
+ */
+export function decodeDraft(
+  context: Pick<EpochContext, 'manifest' | 'chain'> & { readonly own: Pick<EpochContext['own'], 'base'> },
+  draft: DraftProposal,
+  newView: VerifiedNewView,
+): DecodedDraft | null {
+  const { manifest, chain, own } = context;
+  const { inputs, includedByRequest: included } = draft.header;
+  if (included.some((bank) => !inputs.includes(bank))) return null;
+  const rule = tableRule(manifest, chain, draft.header);
+  const table = decodeTable(manifest, draft, rule);
+  const baseRows = table && baseRowsOf(own.base, new SketchKey(newView.sketchKey), table);
+  if (!table || !baseRows) return null;
+  const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
+  const dealing = new Set<number>();
+  if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
+  for (const versions of plan.dealers.values())
+    for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
+  return {
+    draft,
+    digest: draftDigest(draft.header),
+    newView,
+    table,
+    rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
+    baseRows,
+    plan,
+    dealers: [...dealing].sort((a, b) => a - b),
+  };
+}
+
+function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule): ConflictTable | null {
+  const codec = conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest));
+  return unlessRefused(() => decode(codec, draft.table));
+}
+
+function baseRowsOf(base: Base, key: SketchKey, { rows }: ConflictTable): Map<ConflictRow, BaseRow> | null {
+  const baseRows = new Map<ConflictRow, BaseRow>();
+  for (const row of rows) {
+    if (!isBaseRowId(row.id)) continue;
+    const baseRow = baseRowOf(base, key, row.id);
+    if (!baseRow) return null;
+    baseRows.set(row, baseRow);
+  }
+  return baseRows;
+}
+
+/**
+ * Returns a dealer's claims: the record versions that it must disperse under a draft, according to its column
+ * of the conflict table.
+ */
+export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): ClaimedVersions {
+  const place = draft.header.inputs.indexOf(dealer);
+  const items = dealtBy(table, plan, place).map(({ row, version }) =>
+    concatBytes(row.id, row.digests[version - 1]!),
+  );
+  return { key: newView.sketchKey, items };
+}
+
+/** Returns the commitment of one of the draft's inputs. */
+export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommitment {
+  return draft.commitments[draft.header.inputs.indexOf(bank)]!;
+}
+
+/** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */
+export function* rowsWithHiddenVersion(rows: Iterable<ConflictRow>, place: number): Generator<ConflictRow> {
+  for (const row of rows) if (claimIn(row, row.column[place]!) === 'hidden') yield row;
+}

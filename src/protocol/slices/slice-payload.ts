@@ -1,0 +1,216 @@
+/** The plaintext of a dispersal: the opened records with their Merkle proof, and its validation. */
+
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import {
+  longestOpening,
+  MAX_DEPTH,
+  MAX_PAYLOAD,
+  openedStatisticsLength,
+  PAYLOAD_OVERHEAD,
+  statisticsWidth,
+} from '../../consortium/manifest/payload-size.js';
+import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import {
+  bytes,
+  type Codec,
+  decode,
+  encode,
+  encodingError,
+  fixed,
+  list,
+  nullable,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { scalar } from '../../crypto/groups/scalars.js';
+import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
+import { verifyMultiproof } from '../../crypto/merkle/verify.js';
+import * as pedersen from '../../crypto/sharing/pedersen.js';
+import { isBaseRowId } from '../../data/conflict/base-version.js';
+import {
+  decodeWireRecord,
+  MAX_WIRE_RECORD_BYTES,
+  oprfElementBytes,
+  withoutOprfElements,
+} from '../../data/oprf/wire-record.js';
+import type { Entry } from '../../data/records/dataset.js';
+import { scalarsToStatistics } from '../../data/records/statistics.js';
+import { KEY_ID_LENGTH, SketchKey } from '../../data/sketch/sketch-key.js';
+import type { Commitment, OpenedRecord, StatisticsOpening } from '../commitment/commitment.js';
+import type { ClaimedVersions } from './slice-header.js';
+
+/** The data that a dealer disperses: records, with the proof that its commitment covers them. */
+export interface Payload {
+  /** One record for each claim, in the same order. */
+  readonly records: readonly OpenedRecord[];
+  /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
+  readonly proof: readonly Uint8Array[];
+  /** The dealer's statistics. Null unless the statistics mode is `open`. */
+  readonly statistics: StatisticsOpening | null;
+}
+
+const recordCodec = struct<OpenedRecord>({
+  index: varint,
+  salt: fixed(32, 'salt'),
+  record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
+});
+const statisticsCodec = struct<StatisticsOpening>({
+  values: list(scalar, pedersen.MAX_VALUES, 'statistics'),
+  blinding: scalar,
+});
+
+/**
+ * Returns the canonical codec of a payload of at most `records` records. It rejects a Merkle proof that is
+ * longer than so many records can need.
+ */
+export function payloadCodec(records: number): Codec<Payload> {
+  return struct<Payload>({
+    records: list(recordCodec, records, 'records'),
+    proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof'),
+    statistics: nullable(statisticsCodec),
+  });
+}
+
+/**
+ * Encodes a payload and appends zeros, so that it is as long as if each of its records had `recordLength` bytes.
+ * @param recordLength at least the length of every record in the payload
+ */
+export function encodePadded(payload: Payload, recordLength: number): Uint8Array {
+  const withPrefix = (length: number): number => encode(varint, length).length + length;
+  const padding = payload.records.reduce(
+    (sum, { record }) => sum + withPrefix(recordLength) - withPrefix(record.length),
+    0,
+  );
+  return concatBytes(encode(payloadCodec(payload.records.length), payload), new Uint8Array(padding));
+}
+
+/**
+ * Decodes a payload of at most `records` records, which may be followed by zeros.
+ * @throws `EncodingError`
+ */
+export function decodePadded(records: number, padded: Uint8Array): Payload {
+  const codec = payloadCodec(records);
+  const read: Codec<Payload>['read'] = (reader) => {
+    const payload = codec.read(reader);
+    const { offset } = reader;
+    if (reader.bytes(reader.left, 'padding').some((byte) => byte !== 0))
+      encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'padding', offset });
+    return payload;
+  };
+  return decode({ ...codec, read }, padded);
+}
+
+/**
+ * Returns the maximum length in bytes of a payload with this many records. It bounds what a dealer can make
+ * its receivers store and send to each other.
+ * @internal
+ */
+export function payloadLimit(
+  { schema, statistics, oprf }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,
+  records: number,
+): number {
+  const each = longestOpening(schema) + oprfElementBytes({ oprf });
+  const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
+  return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
+}
+
+/**
+ * Returns the leaf of a record in its bank's Merkle tree. It is salted, because records can be guessed and a
+ * proof reveals the hashes of neighbouring leaves.
+ */
+export const recordLeaf = ({ salt, record }: Pick<OpenedRecord, 'salt' | 'record'>): Uint8Array =>
+  leafHash(concatBytes(salt, record));
+
+/** The ways in which a payload can be invalid. Each proves the dealer faulty; see {@link checkPayload}. */
+export type PayloadFault = 'malformed' | 'not-under-root' | 'false-statistics' | 'contradicts-claims';
+
+/** The contents of a valid payload. */
+export interface OpenedPayload {
+  readonly verdict: 'opened';
+  /** The opened records, in the order of the claims. */
+  readonly entries: readonly Entry[];
+  /** The dealer's statistics as signed integers. Null unless the statistics mode is `open`. */
+  readonly statistics: readonly bigint[] | null;
+}
+
+/**
+ * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
+ * order:
+ * - `malformed`: the bytes do not decode, or the number of records or statistics does not fit the claims,
+ * mode and schema.
+ * - `not-under-root`: the records are not at distinct indices under the data root, in a tree of the committed
+ * size.
+ * - `malformed` again: a record is under the root but does not fit the schema.
+ * - `false-statistics`: the statistics do not open the dealer's commitment.
+ * - `contradicts-claims`: the records or their OPRF elements are not those that the dealer claimed to hold.
+ *
+ * Never throws. It does not show that a record is true, or that it is the only one that the bank committed to
+ * under its key. Nor does it prove the size of the tree, because a proof is valid for every size that joins
+ * the same subtrees.
+ *
+ * @param claims the claims whose digest is in the dealer's header
+ */
+export function checkPayload(
+  manifest: Manifest,
+  commitment: Commitment,
+  claims: ClaimedVersions,
+  payload: Uint8Array,
+): OpenedPayload | { readonly verdict: PayloadFault } {
+  const count = claims.items.length;
+  const parts = unlessRefused(() => decodePadded(count, payload));
+  if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
+  if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
+  const entries = parts.records.map(({ record }) => decodeWireRecord(manifest, record));
+  if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
+  const { statistics } = parts;
+  if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
+    return { verdict: 'false-statistics' };
+  const key = new SketchKey(claims.key);
+  const asClaimed = (entry: Entry, i: number) => isRecordOfItem(key, entry, claims.items[i]!);
+  if (!entries.every(asClaimed)) return { verdict: 'contradicts-claims' };
+  return { verdict: 'opened', entries, statistics: statistics && scalarsToStatistics(statistics.values) };
+}
+
+/**
+ * Returns whether a record is the one that a sketch item stands for. The id of a base's row is not checked, because
+ * evidence must be verifiable without the base. The version digest alone identifies the record, with its key.
+ */
+export function isRecordOfItem(key: SketchKey, { keyDigest, digest }: Entry, item: Uint8Array): boolean {
+  const from = isBaseRowId(item) ? KEY_ID_LENGTH : 0;
+  return equalBytes(key.item(keyDigest, digest).subarray(from), item.subarray(from));
+}
+
+/** Returns whether the payload has exactly the parts that the claims and the statistics mode require. */
+function isComplete(
+  { schema, statistics: mode }: Manifest,
+  { items }: ClaimedVersions,
+  payload: Payload,
+): boolean {
+  const { records, statistics } = payload;
+  const width = mode === 'open' ? statisticsWidth(schema) : undefined;
+  return records.length === items.length && statistics?.values.length === width;
+}
+
+function isUnderRoot(
+  manifest: Manifest,
+  { records: size, dataRoot }: Commitment,
+  { records, proof }: Payload,
+): boolean {
+  // The codec accepts only an empty proof when there are no records.
+  if (records.length === 0) return true;
+  const ascending = [...records].sort((a, b) => a.index - b.index);
+  const holds = unlessRefused(() => {
+    verifyMultiproof({
+      indices: ascending.map(({ index }) => index),
+      size,
+      leaves: ascending.map(({ salt, record }) =>
+        recordLeaf({ salt, record: withoutOprfElements(manifest, record) }),
+      ),
+      proof,
+      root: dataRoot,
+    });
+    return true;
+  });
+  return holds ?? false;
+}

@@ -1,0 +1,380 @@
+/**
+ * Decisions: the banks approve or reject a single question by signed votes, outside any epoch or log.
+ *
+ * The protocol is our own construction: leaderless quorum voting with locks, in the style of BFT consensus.
+ * An attempt has at least three rounds, and a bank signs the next round once a quorum has signed its choice
+ * in the current one. A quorum in the second-to-last round is a lock, which binds later attempts; a quorum in
+ * the last round is a certificate. Hosts start new attempts themselves, and nothing forces a decision while
+ * the banks disagree.
+ *
+ * lock.ts holds the safety rules, and docs/explanation/security-of-features.md has the argument.
+ */
+
+import type { StepEffects } from '../../../consortium/machine/effects.js';
+import { Outbox } from '../../../consortium/machine/effects.js';
+import { expectObject } from '../../../crypto/encoding/argument.js';
+import { refusalOf } from '../../../crypto/encoding/error.js';
+import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
+import {
+  byzantineRule,
+  type DecisionVoter,
+  decisionError,
+  expectText,
+  expectWithin,
+  guaranteeOf,
+  MIN_ROUNDS,
+} from './terms.js';
+import type {
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionOutput,
+  DecisionResult,
+} from './types.js';
+import {
+  type ChangedVote,
+  DECISION_CHOICES,
+  type DecisionChoice,
+  DecisionContext,
+  type DecisionMessage,
+  type DecisionVote,
+  MAX_REASON,
+  VoteStore,
+} from './votes.js';
+
+export const DECISION_TIMEOUT_MS = 30_000;
+/**
+ * The number of times that a bank resends its votes before the timeout, because links lose messages and
+ * crashed banks forget them.
+ */
+const RESENDS = 4;
+
+/** One bank's state machine for one decision. It has no clock, network or disk. */
+export interface Decision {
+  /**
+   * The 32-byte digest of the consortium and the terms. Every message and log entry of the decision starts
+   * with it.
+   */
+  readonly digest: Uint8Array;
+  /** The current state of the decision. */
+  readonly result: DecisionResult;
+  /**
+   * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
+   * the certificate is ignored.
+   * @throws {@link DecisionError} for an invalid input of the host, before anything changes; never for a
+   * message's contents
+   */
+  step(input: DecisionInput): StepEffects<DecisionOutput>;
+}
+
+/**
+ * Creates one bank's state machine for a question. Every bank's host calls this with the same terms and then
+ * passes a `vote`.
+ *
+ * With no more Byzantine banks than the rule tolerates, `approved` and `rejected` are never both certified,
+ * whatever the network does. If the banks disagree, neither may be.
+ * @throws {@link DecisionError}, `TOO_MANY_FAULTS`
+ */
+export function proposeDecision(voter: DecisionVoter, options: DecisionOptions): Decision {
+  const {
+    id,
+    subject,
+    rule = byzantineRule,
+    rounds = MIN_ROUNDS,
+    timeoutMs = DECISION_TIMEOUT_MS,
+    log = [],
+  } = options;
+  expectWithin('the timeout', timeoutMs, RESENDS, 2 ** 31 - 1);
+  expectObject(rule, 'rule', 'threshold');
+  const terms = { id, subject, rule: rule.name, threshold: rule.threshold(voter.size, voter.faults), rounds };
+  return new DecisionMachine(
+    voter,
+    new DecisionContext(voter, Object.freeze(terms)),
+    timeoutMs / RESENDS,
+    log,
+  );
+}
+
+/** Returns the outcome that a certificate proves. */
+export const certifiedOutcome = (certificate: readonly DecisionVote[]): 'approved' | 'rejected' =>
+  certificate[0]!.choice === 'approve' ? 'approved' : 'rejected';
+
+class DecisionMachine implements Decision {
+  readonly digest: Uint8Array;
+  readonly #voter: DecisionVoter;
+  readonly #context: DecisionContext;
+  readonly #votes: VoteStore;
+  readonly #resendMs: number;
+  /** The banks that were sent the certificate since the timer last expired. */
+  readonly #answered = new Set<number>();
+  #state = INITIAL_STATE;
+  /** This bank's votes in its current attempt. */
+  #ownVotes: DecisionVote[] = [];
+  /** The quorum of votes behind the current lock. */
+  #lock: readonly DecisionVote[] = [];
+  #certificate: readonly DecisionVote[] | null = null;
+  #resends = 0;
+  #invited = 0;
+  #reportedOutcome: DecisionOutcome = 'pending';
+  readonly #outbox = new Outbox<DecisionOutput>();
+
+  constructor(voter: DecisionVoter, context: DecisionContext, resendMs: number, log: readonly Uint8Array[]) {
+    this.digest = context.digest.slice();
+    this.#voter = voter;
+    this.#context = context;
+    this.#resendMs = resendMs;
+    this.#votes = new VoteStore(voter.size);
+    for (const [i, entry] of log.entries()) {
+      const refusal = refusalOf(() => this.#restore(context.decode(entry)));
+      if (refusal) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
+    }
+  }
+
+  get result(): DecisionResult {
+    const { terms } = this.#context;
+    const proofs = [...this.#votes.proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
+    return {
+      terms,
+      outcome: this.#outcome(),
+      attempt: this.#state.attempt,
+      votes: this.#votes.counted(),
+      lockedOn: this.#state.lock?.choice ?? null,
+      certificate: this.#certificate,
+      proofs,
+      ...guaranteeOf(this.#voter, terms.threshold, proofs.length),
+    };
+  }
+
+  step(input: DecisionInput): StepEffects<DecisionOutput> {
+    // Discard the effects of replaying the log, which were carried out before the restart.
+    this.#outbox.take();
+    if (input.type === 'vote') this.#vote(input);
+    else if (input.type === 'message') this.#receive(input.from, input.bytes);
+    else if (input.type === 'timer') this.#onTimer(input.id);
+    else if (input.type === 'resume') this.#resend();
+    else decisionError('DECISION_INVALID', 'an input must be a vote, a message, a timer or resume');
+    if (!this.#certificate) this.#advance();
+    const outcome = this.#outcome();
+    if (outcome !== this.#reportedOutcome) this.#outbox.output({ type: 'outcome', outcome });
+    this.#reportedOutcome = outcome;
+    return this.#outbox.take();
+  }
+
+  #restore({ votes, quorum, proofs }: DecisionMessage): void {
+    for (const vote of votes) {
+      this.#context.checkVote(vote);
+      const { bank, attempt, round, choice } = vote;
+      const next =
+        round === 1
+          ? enterAttempt(this.#state, attempt, choice)
+          : nextRound(this.#state, this.#context.terms.rounds);
+      if (
+        bank !== this.#voter.bank ||
+        next?.attempt !== attempt ||
+        next.round !== round ||
+        next.choice !== choice
+      )
+        decisionError('DECISION_LOG_INVALID', 'this vote cannot follow the earlier entries');
+      this.#recordOwnVote(next, vote);
+    }
+    this.#takeQuorum(quorum);
+    this.#takeProofs(proofs);
+  }
+
+  #vote({ attempt, choice, reason }: Extract<DecisionInput, { type: 'vote' }>): void {
+    expectWithin('the attempt', attempt, 1, 2 ** 32 - 1);
+    expectText('the reason', reason, 0, MAX_REASON);
+    if (!DECISION_CHOICES.includes(choice))
+      decisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
+    if (this.#certificate) return;
+    const next = enterAttempt(this.#state, attempt, choice);
+    if (!next)
+      decisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
+    this.#sign(
+      next,
+      next.choice === choice
+        ? reason
+        : `bound by the quorum of attempt ${next.lock?.attempt}; own opinion: ${choice}`,
+    );
+    this.#resends = 0;
+    this.#resend();
+  }
+
+  #sign(next: VoterState, reason: string): DecisionVote {
+    const vote = this.#context.sign(this.#voter, next, reason);
+    this.#persist({ votes: [vote] });
+    this.#recordOwnVote(next, vote);
+    return vote;
+  }
+
+  #recordOwnVote(next: VoterState, vote: DecisionVote): void {
+    this.#state = next;
+    this.#ownVotes = next.round === 1 ? [vote] : [...this.#ownVotes, vote];
+    this.#votes.enter(next.attempt);
+    if (!this.#votes.isStale(vote)) this.#count(vote);
+  }
+
+  #receive(from: number, bytes: Uint8Array): void {
+    expectWithin('the sender', from, 0, this.#voter.size - 1);
+    const refusal = refusalOf(() => {
+      const { votes, quorum, proofs } = this.#context.decode(bytes);
+      this.#takeProofs(proofs);
+      this.#takeVotes(votes);
+      this.#takeQuorum(quorum);
+      if (votes.length > 0) this.#sendCertificate(from);
+    });
+    if (refusal) this.#outbox.output({ type: 'refused', from, reason: refusal.message });
+  }
+
+  #takeVotes(votes: readonly DecisionVote[]): void {
+    for (const vote of votes) {
+      if (this.#votes.isStale(vote)) continue;
+      this.#context.checkVote(vote);
+      this.#count(vote);
+    }
+  }
+
+  /**
+   * Adopts a lock or certificate from a message or the log. It counts even if one of its voters is proven
+   * faulty, because other banks may already have acted on it.
+   */
+  #takeQuorum(quorum: readonly DecisionVote[]): void {
+    const [first] = quorum;
+    if (!first) return;
+    const { rounds } = this.#context.terms;
+    if (!this.#certificate && first.round === rounds) {
+      this.#context.checkQuorum(quorum, rounds);
+      this.#certify(quorum);
+    } else if (!this.#certificate && updateLock(this.#state, first)) {
+      this.#context.checkQuorum(quorum, rounds - 1);
+      this.#lockOn(quorum);
+    }
+    // The quorum's votes may contradict votes that the same banks sent to this one.
+    this.#takeVotes(quorum);
+  }
+
+  #takeProofs(proofs: readonly ChangedVote[]): void {
+    for (const proof of proofs) {
+      if (this.#votes.proofs.has(proof.first.bank)) continue;
+      this.#context.checkChange(proof);
+      this.#convict(proof);
+    }
+  }
+
+  #count(vote: DecisionVote): void {
+    const proof = this.#votes.add(vote);
+    if (proof) this.#convict(proof);
+  }
+
+  #convict(proof: ChangedVote): void {
+    this.#votes.proofs.set(proof.first.bank, proof);
+    this.#persist({ proofs: [proof] });
+    this.#broadcast({ proofs: [proof] });
+    this.#outbox.output({ type: 'faulty', bank: proof.first.bank, proof });
+  }
+
+  #advance(): void {
+    const { rounds } = this.#context.terms;
+    for (;;) {
+      const lockQuorum = this.#quorum(rounds - 1);
+      if (lockQuorum) this.#lockOn(lockQuorum);
+      const isBacked = this.#quorum(this.#state.round)?.[0]?.choice === this.#state.choice;
+      const next = isBacked && nextRound(this.#state, rounds);
+      if (!next) break;
+      this.#broadcast({ votes: [this.#sign(next, this.#ownVotes[0]!.reason)] });
+    }
+    const certificate = this.#quorum(rounds);
+    const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
+    if (certificate) this.#certify(certificate);
+    else if (attempt > Math.max(this.#invited, this.#state.attempt)) {
+      this.#invited = attempt;
+      this.#outbox.output({ type: 'invited', attempt });
+    }
+  }
+
+  #quorum(round: number): DecisionVote[] | null {
+    const votes = this.#votes.counted(round);
+    for (const outcome of ['approve', 'reject']) {
+      const equal = votes.filter(({ choice }) => choice === outcome);
+      if (equal.length >= this.#context.terms.threshold) return equal;
+    }
+    return null;
+  }
+
+  #lockOn(quorum: readonly DecisionVote[]): void {
+    const next = updateLock(this.#state, quorum[0]!);
+    if (!next) return;
+    this.#state = next;
+    this.#lock = quorum;
+    this.#persist({ quorum });
+  }
+
+  #certify(certificate: readonly DecisionVote[]): void {
+    this.#certificate = certificate;
+    this.#persist({ quorum: certificate });
+    this.#resend();
+  }
+
+  /**
+   * Sends the certificate to a bank that is still voting. It is far larger than a vote, so each bank gets it
+   * at most once per timer period.
+   */
+  #sendCertificate(to: number): void {
+    if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
+    if (this.#answered.size === 0) this.#setTimer();
+    this.#answered.add(to);
+    this.#outbox.send(to, this.#context.encode({ quorum: this.#certificate }));
+  }
+
+  #onTimer(id: string): void {
+    if (id !== this.#context.terms.id)
+      decisionError('DECISION_INVALID', 'the timer belongs to another decision');
+    this.#answered.clear();
+    if (this.#certificate || this.#state.attempt === 0) return;
+    this.#resends++;
+    this.#resend();
+  }
+
+  #resend(): void {
+    if (this.#certificate) {
+      this.#broadcast({ quorum: this.#certificate });
+      for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
+      this.#setTimer();
+    } else if (this.#state.attempt > 0) {
+      // When an attempt stalls, each bank relays the votes that it received, once. That exposes equivocation.
+      const received = this.#resends === 1 ? this.#votes.counted() : [];
+      this.#broadcast({
+        votes: [...this.#ownVotes, ...received],
+        quorum: this.#lock,
+        proofs: [...this.#votes.proofs.values()],
+      });
+      if (this.#resends < RESENDS) this.#setTimer();
+    }
+  }
+
+  #outcome(): DecisionOutcome {
+    if (this.#certificate) return certifiedOutcome(this.#certificate);
+    const { size } = this.#voter;
+    const { threshold } = this.#context.terms;
+    const votes = this.#votes.counted();
+    const count = (of: DecisionChoice): number => votes.filter(({ choice }) => choice === of).length;
+    const missing = size - votes.length - this.#votes.proofs.size;
+    const isOpen = Math.max(count('approve'), count('reject')) + missing >= threshold;
+    if (isOpen && this.#resends < RESENDS) return 'pending';
+    if (count('reject') > size - threshold) return 'blocked';
+    return isOpen ? 'timeout' : 'undecided';
+  }
+
+  #setTimer(): void {
+    this.#outbox.timer(this.#context.terms.id, this.#resendMs);
+  }
+
+  #persist(parts: Partial<DecisionMessage>): void {
+    this.#outbox.persist(this.#context.encode(parts));
+  }
+
+  #broadcast(parts: Partial<DecisionMessage>): void {
+    const bytes = this.#context.encode(parts);
+    for (let to = 0; to < this.#voter.size; to++) if (to !== this.#voter.bank) this.#outbox.send(to, bytes);
+  }
+}

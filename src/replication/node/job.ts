@@ -1,0 +1,117 @@
+/** The job that runs the replicated log and the decisions. It opens a `NodeReplication` for each session. */
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { type Channel, shareTransport } from '../../host/transport/channels.js';
+import type { Panel } from '../../node/operator/panel.js';
+import { hasLog, type NodeConfig } from '../../node/service/config.js';
+import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
+import { usageError } from '../../system/errors.js';
+import type { StateMachine } from '../core/operations/state-machine.js';
+import { expectLogCanFollow } from './log-reconfiguration.js';
+import { NodeReplication, replicaFile } from './node-replication.js';
+import type { ReplicaHost } from './replica-host.js';
+import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
+
+/** The log and the decisions of a node. If the node has neither, the job only tells callers so. */
+export class ReplicationJob implements Job {
+  readonly name = 'replication';
+  readonly panel: Panel = {
+    routes: replicationRoutes(() => this.access),
+    measure: (metrics) => metrics.addText(this.replica?.metrics() ?? ''),
+  };
+  /** Called when the replica's state may have changed. */
+  onStateChanged = (): void => {};
+  readonly #isOn: boolean;
+  #consortium: ConsortiumConfiguration;
+  #running: NodeReplication | null = null;
+
+  /** @param machine the state machine of the log, if the node runs one */
+  constructor(
+    private readonly context: JobContext,
+    private readonly machine: StateMachine | undefined,
+  ) {
+    this.#isOn = Boolean(context.setup.config.replication ?? machine);
+    this.#consortium = context.setup.consortium;
+  }
+
+  get channels(): Channel[] {
+    return this.#isOn ? ['log', 'decisions'] : [];
+  }
+
+  get hasOwnLog(): boolean {
+    return this.#isOn;
+  }
+
+  /** The log and the decisions. They are `unavailable` between two sessions, and null if turned off. */
+  get access(): ReplicationAccess | 'unavailable' | null {
+    return this.#running ?? (this.#isOn ? 'unavailable' : null);
+  }
+
+  /** The replica of the open session, if it has one. */
+  get replica(): ReplicaHost | null {
+    return this.#running?.replica ?? null;
+  }
+
+  get failure(): string | null {
+    return this.#running?.failure ?? null;
+  }
+
+  get notReadyReason(): string | null {
+    return this.#running?.notReadyReason ?? null;
+  }
+
+  /**
+   * Returns the previous configuration if the node stopped between the signed reconfiguration and its own switch.
+   * Its log may then not be closed yet, and may need this bank.
+   */
+  unfinishedConfiguration(): ConsortiumConfiguration | null {
+    const { directory, replication } = this.context.setup.config;
+    const { previous, chain } = this.context.setup.consortium;
+    if (!this.machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return null;
+    const hasNotSwitched = hasLog(directory, previous.chain.epoch) && !hasLog(directory, chain.epoch);
+    return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : null;
+  }
+
+  async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {
+    this.#consortium = options.consortium;
+    if (!this.#isOn) return;
+    this.#running = await NodeReplication.open({
+      ...options,
+      setup: this.context.setup,
+      machine: this.machine,
+      dependencies: service,
+      transports: shareTransport(transport),
+      onStateChanged: () => this.onStateChanged(),
+    });
+  }
+
+  expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
+    if (this.machine) expectLogCanFollow(consortium, successor);
+  }
+
+  async propose(read: ReadSuccessor): Promise<void> {
+    const { successors } = this.context.setup.config;
+    if (!this.machine && existsSync(join(successors, `${this.#consortium.chain.epoch + 1}.manifest.json`)))
+      usageError(
+        'a consortium without a table changes its manifest through the log: set replication.machine at every bank',
+      );
+    await this.#running?.reconfiguration?.propose(read);
+  }
+
+  async handOver(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {
+    // If a later manifest has already replaced the successor, the log was closed long ago.
+    const log = next.previous === this.#consortium ? this.#running?.reconfiguration : null;
+    if (!log || (await log.follow(next, peers))) return true;
+    this.context.log.throttled('info', 'waiting for the log to close', { epoch: next.chain.epoch });
+    return false;
+  }
+
+  async close(): Promise<void> {
+    const running = this.#running;
+    this.#running = null;
+    await running?.close();
+  }
+}

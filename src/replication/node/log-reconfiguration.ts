@@ -1,0 +1,175 @@
+/**
+ * Takes a node's replicated log to the next manifest. The node submits its consent once it holds the signed
+ * reconfiguration, and stays under the old manifest until it has the log's final checkpoint. It gets that from
+ * its own engine, or from banks that have moved on, over links under the successor. A consortium without a
+ * table has no epochs to sign for, so there the log closes first, and its final checkpoint is the reconfiguration.
+ */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { shareTransport } from '../../host/transport/channels.js';
+import { lingerMs } from '../../node/epochs/wait.js';
+import type { NodeConfig } from '../../node/service/config.js';
+import type { Keyring } from '../../node/service/keyring.js';
+import type { SessionLinks } from '../../node/service/links.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  writeReconfiguration,
+} from '../../node/service/reconfiguration.js';
+import { membershipFault, unfitSuccessor } from '../core/host/reconfiguration.js';
+import { paceOf, type ReplicaSetup, replicaSetup } from '../core/setup.js';
+import type { ReplicaHost } from './replica-host.js';
+import { logReconfiguration } from './rules.js';
+
+/** The parts of a node's setup that its log needs. */
+interface LogSetup {
+  readonly config: NodeConfig;
+  readonly suite: Suite;
+  readonly keyring: Keyring;
+}
+
+/** Returns the manifests under which the log ran before this configuration, oldest first. */
+function predecessorsOf(consortium: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
+  const firstEpoch = config.replication?.firstEpoch ?? 0;
+  const earlier = configurationsUpTo(consortium).slice(0, -1);
+  return earlier.filter(({ chain }) => chain.epoch >= firstEpoch).map(({ manifest }) => manifest);
+}
+
+/** Returns whether this bank was removed from the log under an earlier manifest, and has been added again. */
+export function wasReadmitted(consortium: ConsortiumConfiguration, config: NodeConfig): boolean {
+  const wasMember = predecessorsOf(consortium, config).map((manifest) => manifest.indexOf(config.bank) >= 0);
+  const first = wasMember.indexOf(true);
+  return first >= 0 && wasMember.includes(false, first);
+}
+
+/** Returns the setup of a node's replica under a configuration. */
+export function nodeReplicaSetup(
+  { config, suite }: LogSetup,
+  consortium: ConsortiumConfiguration,
+  secrets: BankSecrets,
+): ReplicaSetup {
+  const { manifest } = consortium;
+  return replicaSetup('linear', {
+    manifest,
+    predecessors: predecessorsOf(consortium, config),
+    suite,
+    secrets,
+    index: manifest.indexOf(config.bank),
+    pace: paceOf(manifest),
+  });
+}
+
+/**
+ * Checks that the log could continue under a successor. A node does so before it signs the reconfiguration,
+ * which cannot be taken back.
+ * @throws `SUCCESSOR_UNFIT`
+ */
+export function expectLogCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
+  for (let each: typeof consortium.previous = consortium; each; each = each.previous)
+    if (equalBytes(each.manifest.consortiumId, successor.consortiumId))
+      throw unfitSuccessor('the consortium has already run under it');
+  const inForce = consortium.manifest;
+  const idsOf = ({ banks }: Manifest): string[] => banks.map(({ id }) => id);
+  const fault = membershipFault(idsOf(inForce), idsOf(successor), inForce.faults);
+  if (fault) throw unfitSuccessor(fault);
+}
+
+/** A call of `ReplicaHost.reconfigure`, whose result the node's loop polls. */
+class Attempt {
+  /** The time of success on the monotonic clock, or null. */
+  doneAt: number | null = null;
+  failure: unknown = null;
+
+  constructor(call: Promise<void>, wake: () => void) {
+    call
+      .then(
+        () => {
+          this.doneAt = performance.now();
+        },
+        (failure) => {
+          this.failure = failure;
+        },
+      )
+      .finally(wake);
+  }
+}
+
+/** The reconfiguration of the log in one session. */
+export class LogReconfiguration {
+  /** The operator's consent in a consortium without a table, and the text of its file. */
+  #proposal: { readonly text: string; readonly manifest: Manifest; readonly attempt: Attempt } | null = null;
+  #move: Attempt | null = null;
+
+  constructor(
+    private readonly setup: LogSetup,
+    private readonly consortium: ConsortiumConfiguration,
+    private readonly replica: ReplicaHost,
+    private readonly links: SessionLinks,
+    private readonly wake: () => void,
+  ) {}
+
+  /**
+   * In a consortium without a table, consents to the manifest that the operator has placed in the `successors`
+   * folder, and writes the reconfiguration file once the log is closed for it.
+   * @param check reads that manifest, and checks that the node could run under it
+   * @throws the errors of `check` and of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
+   */
+  async propose(check: (file: string, epoch: number) => Promise<Manifest>): Promise<void> {
+    const { successors } = this.setup.config;
+    const epoch = this.consortium.chain.epoch + 1;
+    const file = join(successors, `${epoch}.manifest.json`);
+    if (this.#move) return;
+    const text = existsSync(file) ? readFileSync(file, 'utf8') : null;
+    if (text !== null && text !== this.#proposal?.text) {
+      const manifest = await check(file, epoch);
+      this.#proposal = {
+        text,
+        manifest,
+        attempt: new Attempt(this.replica.reconfigure(manifest), this.wake),
+      };
+    }
+    if (!this.#proposal) return;
+    const { manifest, attempt } = this.#proposal;
+    if (attempt.failure) throw attempt.failure;
+    if (attempt.doneAt !== null)
+      writeReconfiguration(successors, epoch, logReconfiguration(manifest, this.replica.finalCheckpoint!));
+  }
+
+  /**
+   * Moves the log towards the configuration of a verified reconfiguration.
+   * @param peers the addresses of the successor's banks
+   * @returns whether the node may leave the old manifest
+   * @throws the errors of the keyring, the links and `ReplicaHost.reconfigure`; the next call tries again
+   */
+  async follow(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {
+    const { bank } = this.setup.config;
+    const { manifest } = next;
+    const stays = manifest.indexOf(bank) >= 0;
+    if (!this.#move) {
+      const identity = stays ? await this.setup.keyring.secretsOf(next) : null;
+      const options = identity && {
+        ...nodeReplicaSetup(this.setup, next, identity),
+        transport: shareTransport(this.links.linksFor({ manifest, identity }, peers)).log,
+      };
+      this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
+    }
+    const { doneAt, failure } = this.#move;
+    if (failure) {
+      this.#move = null;
+      throw failure;
+    }
+    if (doneAt === null) return false;
+    const { manifest: old } = this.consortium;
+    // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
+    if (stays)
+      return this.replica.status.pending.batches === 0 || performance.now() >= doneAt + old.parameters.delta;
+    // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
+    const isAlone = this.links.linked().length === 0;
+    return isAlone || performance.now() >= doneAt + lingerMs(old);
+  }
+}

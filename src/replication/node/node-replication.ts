@@ -1,0 +1,317 @@
+/**
+ * The replicated log and the decisions of `concordat node`. They run beside the epochs for as long as a session
+ * lasts, each on its own channel of the node's links.
+ *
+ * The replica keeps `replica.sqlite` in the state folder. The decisions of each manifest are in the folder
+ * `decisions` of that manifest's store.
+ */
+
+import { closeSync, existsSync, openSync, readSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { LogError } from '../../host/storage/log-error.js';
+import { diskFailureOf } from '../../host/storage/sqlite.js';
+import type { SharedTransport } from '../../host/transport/channels.js';
+import { storeFolder } from '../../node/service/config.js';
+import type { NodeSetup, ServiceCalls } from '../../node/service/job.js';
+import type { SessionLinks } from '../../node/service/links.js';
+import { errorFields } from '../../node/service/logger.js';
+import { type ConsortiumConfiguration, epochsWith } from '../../node/service/reconfiguration.js';
+import type { LogState } from '../../node/storage/store.js';
+import { inputError, systemReason } from '../../system/errors.js';
+import { expectPermissions, sizeOfInput } from '../../system/input.js';
+import { replaceFile } from '../../system/output.js';
+import type { DecisionOutput } from '../core/decisions/types.js';
+import type { ReplicaOutput } from '../core/log/replica.js';
+import type { StateMachine } from '../core/operations/state-machine.js';
+import { DecisionHost, readCertified } from './decision-host.js';
+import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
+import { ReplicaHost } from './replica-host.js';
+import type { NodeDecision, ReplicationAccess } from './replication-api.js';
+import { SqliteStore } from './sqlite/sqlite-store.js';
+
+const REPLACE_STORE =
+  'move the files replica.sqlite* out of the state folder, and start once with --log lost';
+
+/** Returns the path of the replica's store in a state folder. */
+export const replicaFile = (directory: string): string => join(directory, 'replica.sqlite');
+
+/** Returns the path of the file by which `node init` records that the bank's replica has never run. */
+const newReplicaMarker = (directory: string): string => join(directory, 'replica.new');
+
+const decisionsFolder = (directory: string, { chain }: ConsortiumConfiguration): string =>
+  join(storeFolder(directory, chain.epoch), 'decisions');
+
+/** Records that the bank's replica has never run, so that the node's first start needs no `--log new`. */
+export function markReplicaNew(directory: string): void {
+  replaceFile(newReplicaMarker(directory), 'The node creates replica.sqlite when it first starts.\n');
+}
+
+/**
+ * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that was
+ * truncated to nothing is no store, although SQLite would open it as a new database.
+ */
+export function hasReplica(directory: string): boolean {
+  const size = statSync(replicaFile(directory), { throwIfNoEntry: false })?.size ?? 0;
+  return size > 0 || existsSync(newReplicaMarker(directory));
+}
+
+/**
+ * Checks that the replica's store is as long as its SQLite header says, without writing or locking it. A store
+ * with a `-wal` file is not judged, because it may be in use, and its last pages may be in that file.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function expectReplicaNotTruncated(directory: string): void {
+  const file = replicaFile(directory);
+  const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  if (size === 0 || existsSync(`${file}-wal`)) return;
+  // The layout is in https://www.sqlite.org/fileformat.html#the_database_header.
+  const header = Buffer.alloc(100);
+  try {
+    const descriptor = openSync(file, 'r');
+    try {
+      readSync(descriptor, header);
+    } finally {
+      closeSync(descriptor);
+    }
+  } catch (cause) {
+    inputError(file, systemReason(cause));
+  }
+  const pageSize = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
+  const pageCount = header.readUInt32BE(28);
+  if (size < Math.max(header.length, pageCount * pageSize))
+    inputError(file, `it is truncated: ${REPLACE_STORE}`);
+}
+
+/**
+ * Imports the state machine from an ES module that exports it as `machine`. The module runs with the bank's
+ * keys in its process, so it must be as well protected as the configuration.
+ * @throws `INPUT_UNREADABLE`
+ */
+export async function loadMachine(file: string): Promise<StateMachine> {
+  sizeOfInput(file);
+  for (const path of [dirname(file), file]) expectPermissions(path, 'trusted');
+  const { machine } = await import(pathToFileURL(file).href).catch((cause) =>
+    inputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
+  );
+  const versions = Object.values(machine?.kinds ?? {});
+  if (typeof machine?.execute !== 'function' || versions.length === 0 || !versions.every(Array.isArray))
+    inputError(file, 'it must export `machine`, an object such as { kinds: { payment: [1] }, execute() {} }');
+  return machine;
+}
+
+/** The inputs with which a session starts its replica and its decisions. */
+export interface ReplicationOptions {
+  readonly setup: NodeSetup;
+  readonly consortium: ConsortiumConfiguration;
+  readonly dependencies: ServiceCalls;
+  /** The state machine of the replicated log, if the node runs one. */
+  readonly machine: StateMachine | undefined;
+  readonly secrets: BankSecrets;
+  readonly transports: SharedTransport;
+  /** The links beneath `transports`. */
+  readonly links: SessionLinks;
+  /** The state that the operator gave with `--log`, if any. */
+  readonly statedLog: LogState | undefined;
+  /** The state in which the bank's write-ahead log of this manifest was opened. */
+  readonly bankLog: LogState;
+  /** Called when the replica's state may have changed. */
+  readonly onStateChanged: () => void;
+}
+
+/** The running replica and decisions of a node. */
+export class NodeReplication implements ReplicationAccess {
+  replica: ReplicaHost | null = null;
+  /** Takes the replica to the next manifest. Null if no replica runs. */
+  reconfiguration: LogReconfiguration | null = null;
+  decisions!: DecisionHost;
+  failure: string | null = null;
+  readonly earlierDecisions: NodeDecision[] = [];
+  #store: SqliteStore | null = null;
+
+  private constructor(private readonly options: ReplicationOptions) {}
+
+  /**
+   * Opens the stores and starts both hosts. If that fails, nothing is left open.
+   * @throws `LogError`, `SqliteError`, or the errors of `ReplicaHost.open`
+   */
+  static async open(options: ReplicationOptions): Promise<NodeReplication> {
+    const replication = new NodeReplication(options);
+    try {
+      await replication.#openDecisions();
+      if (options.machine) await replication.#openReplica(options.machine);
+      rmSync(newReplicaMarker(options.dependencies.config.directory), { force: true });
+      return replication;
+    } catch (error) {
+      await replication.close();
+      const { directory } = options.dependencies.config;
+      if (isConcordatError(error, 'STORE_CORRUPT'))
+        inputError(replicaFile(directory), `it is damaged: ${REPLACE_STORE}`, {}, { cause: error });
+      throw diskError(error, directory) ?? error;
+    }
+  }
+
+  get manifest(): Manifest {
+    return this.options.consortium.manifest;
+  }
+
+  get notReadyReason(): string | null {
+    const health = this.replica?.health;
+    return health?.score === 0 && !this.failure ? `the replicated log has health 0 (${health.lowest})` : null;
+  }
+
+  async close(): Promise<void> {
+    try {
+      await Promise.all([this.replica?.close(), this.decisions?.close()]);
+    } finally {
+      this.#store?.close();
+      this.#store = null;
+    }
+  }
+
+  /** The options that both hosts take to sign for this bank. */
+  get #keys() {
+    const { setup, secrets } = this.options;
+    const { manifest } = this;
+    return { manifest, suite: setup.suite, secrets, index: manifest.indexOf(setup.config.bank) };
+  }
+
+  async #openDecisions(): Promise<void> {
+    const { consortium, dependencies, transports, statedLog, bankLog } = this.options;
+    const { directory, bank } = dependencies.config;
+    const folder = decisionsFolder(directory, consortium);
+    const isFirstStart = statedLog === 'new' || bankLog === 'init' || existsSync(newReplicaMarker(directory));
+    // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
+    const isLost = bankLog === 'lost' || !(isFirstStart || existsSync(join(folder, 'log')));
+    this.decisions = await DecisionHost.open({
+      ...this.#keys,
+      directory: folder,
+      log: isLost ? 'lost' : 'init',
+      transport: transports.decisions,
+      onOutput: (output) => this.#onDecision(output),
+      onFailure: dependencies.fail,
+    });
+    for (let earlier = consortium.previous; earlier; earlier = earlier.previous) {
+      const { manifest } = earlier;
+      try {
+        const results = await readCertified(decisionsFolder(directory, earlier), manifest, bank);
+        this.earlierDecisions.unshift(...results.map((result) => ({ manifest, result })));
+      } catch (error) {
+        dependencies.log.alert('warn', 'earlier decisions unreadable', errorFields(error));
+      }
+    }
+  }
+
+  async #openReplica(machine: StateMachine): Promise<void> {
+    const { setup, consortium, secrets, dependencies, transports, links, statedLog } = this.options;
+    const { directory } = dependencies.config;
+    const file = replicaFile(directory);
+    const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
+    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
+    const isLost = statedLog === 'lost' || (isNew && wasReadmitted(consortium, setup.config));
+    this.#store = await SqliteStore.open(file);
+    this.replica = await ReplicaHost.open({
+      ...nodeReplicaSetup(setup, consortium, secrets),
+      machine,
+      ...(isNew && { log: 'new' }),
+      ...(isLost && { log: 'lost' }),
+      store: this.#store,
+      transport: transports.log,
+      onOutput: (output) => {
+        for (const event of output) this.#onReplica(event);
+        if (output.some(({ type }) => type === 'executed' || type === 'restored'))
+          this.options.onStateChanged();
+      },
+      onFailure: (failure) => this.#onReplicaFailure(failure),
+    }).catch((error) => {
+      // The node died after its log had moved on, and before it followed. The next session runs the replica.
+      const hasSuccessor = epochsWith(setup.config.successors, 'succession').some(
+        (epoch) => epoch > consortium.chain.epoch,
+      );
+      if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
+      throw error;
+    });
+    if (this.replica && !this.failure)
+      this.reconfiguration = new LogReconfiguration(
+        setup,
+        consortium,
+        this.replica,
+        links,
+        dependencies.wake,
+      );
+    if (this.replica?.status.joining)
+      dependencies.log.write('info', 'log joining', {
+        reason:
+          'it waits for a peer to send the final checkpoint of the previous manifest; if the log begins under this manifest, set replication.firstEpoch',
+      });
+  }
+
+  /**
+   * Handles a replica that has stopped. After a disk error the session is reopened, as for the bank's own
+   * store. Any other cause needs the operator, and the epochs and decisions go on meanwhile.
+   */
+  #onReplicaFailure(failure: unknown): void {
+    const { log, fail, config } = this.options.dependencies;
+    const transient = diskError(failure, config.directory);
+    if (transient) {
+      fail(transient);
+      return;
+    }
+    this.reconfiguration = null;
+    const { code, reason } = errorFields(failure);
+    const explained = `${reason}. At this node: ${adviceFor(code)}`;
+    this.failure = `the replicated log has stopped: ${explained}`;
+    log.alert('error', 'log stopped', { code, reason: explained });
+  }
+
+  #onReplica(event: ReplicaOutput): void {
+    const { log } = this.options.dependencies;
+    if (event.type === 'leader')
+      log.throttled('info', 'log leader', { view: event.view, peer: this.#name(event.leader) });
+    else if (event.type === 'restored') log.write('info', 'log restored', { index: event.checkpoint.index });
+    else if (event.type === 'proven')
+      log.alert('error', 'log evidence', { peer: this.#name(event.replica), code: event.fault });
+    else if (event.type === 'refused')
+      log.throttled('info', 'log message refused', { peer: this.#name(event.from), code: event.code });
+  }
+
+  #onDecision(event: DecisionOutput & { readonly id: string }): void {
+    const { log } = this.options.dependencies;
+    const { id } = event;
+    if (event.type === 'outcome') log.write('info', 'decision', { id, outcome: event.outcome });
+    else if (event.type === 'invited') log.write('info', 'decision retried', { id, attempt: event.attempt });
+    else if (event.type === 'faulty')
+      log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
+    else if (event.type === 'refused')
+      log.throttled('info', 'vote refused', { peer: this.#name(event.from), reason: event.reason });
+  }
+
+  #name(bank: number | null): string | null {
+    return this.manifest.banks[bank ?? -1]?.id ?? null;
+  }
+}
+
+/** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
+function diskError(error: unknown, directory: string): ConcordatError<LogError> | null {
+  const cause = diskFailureOf(error);
+  if (!cause) return null;
+  const { message } = error as Error;
+  const path = replicaFile(directory);
+  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
+  return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${message})`, {
+    cause: error,
+  });
+}
+
+/** Returns what the operator should do about a replica that stopped with this code. */
+function adviceFor(code: string): string {
+  if (code === 'ENTRY_UNKNOWN_SCHEMA')
+    return 'install the state machine that the other banks run, and restart';
+  if (code === 'STATE_DIVERGED')
+    return `make the state machine deterministic and equal at all banks; then stop, ${REPLACE_STORE}`;
+  if (code === 'REPLICA_ROLLED_BACK') return 'restart once with --log lost';
+  return `stop, ${REPLACE_STORE}`;
+}

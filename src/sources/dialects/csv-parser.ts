@@ -1,0 +1,167 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
+
+/** A CSV syntax error. Lines are numbered from 1. */
+export type CsvSyntaxError =
+  | { readonly code: 'CSV_MALFORMED'; readonly line: number; readonly reason: string }
+  | {
+      readonly code: 'CSV_TOO_LARGE';
+      readonly line: number;
+      readonly what: 'row' | 'cell';
+      readonly limit: number;
+    };
+
+/** One record of a CSV text. */
+export interface CsvRow {
+  /** The physical line on which the row starts. A quoted cell may span more lines. */
+  readonly line: number;
+  readonly cells: readonly string[];
+}
+
+/** The maximum length of a cell in UTF-16 units. */
+export const MAX_CELL_LENGTH = 1_048_576;
+/** The maximum number of cells in a row. */
+export const MAX_CELLS = 4096;
+
+/**
+ * The special characters of a CSV file, each one UTF-16 unit: the cell delimiter, the quote, and the escape
+ * character within quotes. Null disables the quote or the escape.
+ */
+export interface CsvSyntax {
+  readonly delimiter: string;
+  readonly quote: string | null;
+  readonly escape?: string | null;
+}
+
+const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
+
+const LF = 0x0a;
+const CR = 0x0d;
+
+/**
+ * Parses CSV text (RFC 4180) and yields its rows.
+ *
+ * Lines may end in CRLF, LF or CR, and the last line needs no ending. A quoted cell may contain delimiters,
+ * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.
+ * Empty lines are skipped, and nothing is trimmed.
+ *
+ * @param firstChunk the whole text, or a first part that ends at a line end
+ * @param syntax the special characters; comma and double quote by default
+ * @param skip the number of physical lines to skip before the first row
+ * @param more returns the next chunk, which also ends at a line end, or null after the last
+ * @throws {@link CsvSyntaxError} on reaching a quoted cell that is unterminated or continues after its
+ * closing quote, a cell over {@link MAX_CELL_LENGTH} units, or a row over {@link MAX_CELLS} cells
+ */
+export function* parseCsv(
+  firstChunk: string,
+  syntax: CsvSyntax = RFC_4180,
+  skip = 0,
+  more: () => string | null = () => null,
+): Generator<CsvRow> {
+  const delimiter = syntax.delimiter.charCodeAt(0);
+  // NaN equals nothing, so it disables a special character.
+  const quote = syntax.quote === null ? Number.NaN : syntax.quote.charCodeAt(0);
+  const escapes = syntax.escape ? syntax.escape.charCodeAt(0) : Number.NaN;
+  let text = firstChunk;
+  let at = 0;
+  let line = 1;
+
+  /**
+   * Returns whether any input is left, and loads the next chunk if needed. It discards the old chunk, so call
+   * it only between rows.
+   */
+  const hasMore = (): boolean => {
+    for (; at >= text.length; at = 0) {
+      const next = more();
+      if (next === null) return false;
+      text = next;
+    }
+    return true;
+  };
+
+  /** Advances past the line end at the current position. */
+  const endLine = (): void => {
+    at += text.charCodeAt(at) === CR && text.charCodeAt(at + 1) === LF ? 2 : 1;
+    line++;
+  };
+
+  const quotedCell = (): string => {
+    const opened = line;
+    let cell = '';
+    for (let from = ++at; ; ) {
+      if (at >= text.length) {
+        cell += text.slice(from);
+        text = more() ?? malformed(opened, 'a quoted cell opens here and does not end');
+        from = at = 0;
+      }
+      if (at - from + cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
+      const unit = text.charCodeAt(at);
+      if (unit === LF || unit === CR) {
+        endLine();
+        continue;
+      }
+      if (unit === escapes && at + 1 < text.length) {
+        cell += text.slice(from, at);
+        from = ++at;
+        // An escaped line end must still be counted, so leave it for the next iteration.
+        if (text.charCodeAt(at) !== LF && text.charCodeAt(at) !== CR) at++;
+        continue;
+      }
+      if (unit === quote) {
+        cell += text.slice(from, at);
+        if (text.charCodeAt(at + 1) !== quote) break;
+        from = ++at;
+      }
+      at++;
+    }
+    const after = text.charCodeAt(++at);
+    if (at < text.length && after !== delimiter && after !== LF && after !== CR)
+      malformed(line, 'a quoted cell goes on after its closing quote; a quote within one is written twice');
+    return cell;
+  };
+
+  const plainCell = (): string => {
+    const from = at;
+    at = endOfCell(text, from, delimiter);
+    if (at - from > MAX_CELL_LENGTH) tooLarge(line, 'cell', MAX_CELL_LENGTH);
+    return text.slice(from, at);
+  };
+
+  while (line <= skip && hasMore()) {
+    const unit = text.charCodeAt(at);
+    if (unit === LF || unit === CR) endLine();
+    else at++;
+  }
+  while (hasMore()) {
+    const blank = text.charCodeAt(at) === LF || text.charCodeAt(at) === CR;
+    const row = { line, cells: [] as string[] };
+    for (;;) {
+      if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
+      row.cells.push(text.charCodeAt(at) === quote ? quotedCell() : plainCell());
+      if (text.charCodeAt(at) !== delimiter) break;
+      at++;
+    }
+    if (at < text.length) endLine();
+    if (!blank) yield row;
+  }
+}
+
+function endOfCell(text: string, from: number, delimiter: number): number {
+  let at = from;
+  for (const { length } = text; at < length; at++) {
+    const unit = text.charCodeAt(at);
+    if (unit === delimiter || unit === LF || unit === CR) break;
+  }
+  return at;
+}
+
+function malformed(line: number, reason: string): never {
+  throw new ConcordatError<CsvSyntaxError>(
+    { code: 'CSV_MALFORMED', line, reason },
+    `line ${line}: ${reason}`,
+  );
+}
+
+function tooLarge(line: number, what: 'row' | 'cell', limit: number): never {
+  const detail = { code: 'CSV_TOO_LARGE', line, what, limit } as const;
+  throw new ConcordatError<CsvSyntaxError>(detail, `line ${line}: the ${what} is larger than ${limit}`);
+}

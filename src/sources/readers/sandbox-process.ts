@@ -1,0 +1,55 @@
+import type { ConcordatError } from '../../crypto/encoding/error.js';
+import { connectToParent, startWatchdog } from '../../system/subprocess.js';
+import { MAX_CELLS } from '../dialects/csv-parser.js';
+import { type Decoder, expectAtMost, LimitExceeded } from '../sandbox/decoder.js';
+import type { DecoderReply, DecoderTask } from '../sandbox/open.js';
+import { importOptional, type SourceError, sourceError, sourceFailed } from '../source-error.js';
+import { SourceFile } from '../source-file.js';
+
+type Decode = (file: SourceFile, task: DecoderTask) => Promise<Decoder>;
+
+const KINDS: Record<
+  DecoderTask['kind'],
+  readonly [packages: string, load: () => Promise<{ decode: Decode }>]
+> = {
+  xlsx: ['yauzl saxes', () => import('./xlsx/decoder.js')],
+  parquet: ['hyparquet@1.35.0 fzstd', () => import('./parquet/decoder.js')],
+  duckdb: ['@duckdb/node-api@1.5.6-r.1', () => import('./duckdb/decoder.js')],
+};
+
+const parent = connectToParent<DecoderReply>();
+
+async function serve(task: DecoderTask): Promise<void> {
+  try {
+    await startWatchdog(task.memoryMiB * 2 ** 20);
+    const file = new SourceFile(task.path);
+    const [packages, load] = KINDS[task.kind];
+    const { decode } = await importOptional(task.path, packages, load());
+    const decoder = await decode(file, task);
+    expectAtMost(decoder.header.cells.length, MAX_CELLS, 'columns');
+    parent.reply({ header: decoder.header });
+    const batches = decoder.batches(await parent.next());
+    let step = await batches.next();
+    while (!step.done) {
+      parent.reply({ batch: step.value });
+      await parent.next();
+      step = await batches.next();
+    }
+    file.read(0, 0); // Throws if the file has changed.
+    parent.reply({ notices: step.value, footer: decoder.footer ?? [] });
+  } catch (error) {
+    if (error instanceof LimitExceeded) sourceError('SOURCE_TOO_LARGE', task.path, error.message);
+    // DuckDB has its own memory limit, which may be reached before the watchdog acts.
+    if (error instanceof Error && error.message.startsWith('Out of Memory Error'))
+      sourceError(
+        'SOURCE_TOO_LARGE',
+        task.path,
+        `its decoder needs more than ${task.memoryMiB} MiB ("memoryMiB")`,
+      );
+    sourceFailed(task.path, error);
+  }
+}
+
+await serve(await parent.next()).catch(({ detail }: ConcordatError<SourceError>) =>
+  parent.reply({ error: detail }),
+);

@@ -1,0 +1,168 @@
+import { ConcordatError } from '../crypto/encoding/error.js';
+
+/**
+ * A cell that is invalid for its field.
+ *
+ * @category Errors
+ * @experimental
+ */
+export interface BadCell {
+  /** The trimmed header of its column. */
+  readonly column: string;
+  /** The text of the cell, truncated to 200 characters. */
+  readonly cell: string;
+  /** A human-readable reason. */
+  readonly reason: string;
+}
+
+/**
+ * A row that could not be read, with its place and the reason.
+ *
+ * @category Errors
+ * @experimental
+ */
+export interface BadRow {
+  /** The name of the file, as given by the caller. */
+  readonly file: string;
+  /** The physical line on which the row starts, from 1. */
+  readonly line: number;
+  /** The header of the first invalid cell, or null if the problem concerns the whole row. */
+  readonly column: string | null;
+  /** The text of that cell, truncated to 200 characters, or null if the problem concerns the whole row. */
+  readonly cell: string | null;
+  /** A human-readable reason why the row, or its first invalid cell, was rejected. */
+  readonly reason: string;
+  /** The other invalid cells of the row. */
+  readonly more: readonly BadCell[];
+}
+
+/**
+ * The details of the error for a table whose contents were refused. `file` is the name given by the caller, and lines
+ * are numbered from 1.
+ *
+ * @category Errors
+ * @experimental
+ */
+export type TableError =
+  /** There is no header. */
+  | { readonly code: 'CSV_EMPTY'; readonly file: string }
+  /**
+   * A limit is exceeded. It counts bytes for a file, characters for a cell and cells for a row. `line` is
+   * null for a whole file.
+   */
+  | {
+      readonly code: 'CSV_TOO_LARGE';
+      readonly file: string;
+      readonly line: number | null;
+      readonly what: 'file' | 'row' | 'cell';
+      readonly limit: number;
+    }
+  /** The table has no column for the schema's `occurrence` field, and too many rows to number them. */
+  | {
+      readonly code: 'CSV_TOO_MANY_TO_NUMBER';
+      readonly file: string;
+      readonly line: number;
+      readonly field: string;
+      readonly limit: number;
+    }
+  /** The file is in another format. `kind` names the format and says what to do. */
+  | { readonly code: 'CSV_NOT_A_TABLE'; readonly file: string; readonly kind: string }
+  /**
+   * The bytes are invalid in the encoding. `offset` counts from 0, and `byte` is the byte there, or null at
+   * the end of the file. `line` is null if it cannot be determined.
+   */
+  | {
+      readonly code: 'CSV_ENCODING';
+      readonly file: string;
+      readonly line: number | null;
+      readonly offset: number;
+      readonly byte: number | null;
+      readonly reason: string;
+    }
+  /** The text is not valid CSV. */
+  | { readonly code: 'CSV_MALFORMED'; readonly file: string; readonly line: number; readonly reason: string }
+  /**
+   * No column matches a required field. `columns` are the accepted names. `hint` suggests a cause and a
+   * dialect setting, such as another delimiter, or is null.
+   */
+  | {
+      readonly code: 'CSV_COLUMN_MISSING';
+      readonly file: string;
+      readonly line: number;
+      readonly field: string;
+      readonly columns: readonly string[];
+      readonly hint: string | null;
+    }
+  /** Several columns, listed in `columns`, match one field. */
+  | {
+      readonly code: 'CSV_COLUMN_AMBIGUOUS';
+      readonly file: string;
+      readonly line: number;
+      readonly field: string;
+      readonly columns: readonly string[];
+    }
+  /** More than `limit` rows are bad, so this is probably the wrong file. `line` is the last of them. */
+  | {
+      readonly code: 'CSV_TOO_MANY_BAD_ROWS';
+      readonly file: string;
+      readonly line: number;
+      readonly limit: number;
+    }
+  /** A condition of `where` cannot be evaluated on this table. */
+  | { readonly code: 'CSV_FILTER_INVALID'; readonly file: string; readonly reason: string }
+  /** The debits or credits of a field have signs whose meaning the dialect's `minus` must declare. */
+  | {
+      readonly code: 'CSV_SIGNS_MIXED';
+      readonly file: string;
+      readonly line: number;
+      readonly field: string;
+      readonly reason: string;
+    }
+  /** A row is not a valid record. */
+  | ({ readonly code: 'CSV_ROW_INVALID' } & BadRow);
+
+const quoted = (names: readonly string[]): string => names.map((name) => JSON.stringify(name)).join(', ');
+
+/** Throws a typed {@link TableError} whose message is one line: file, line, column, reason. */
+export function tableError(detail: TableError, options?: ErrorOptions): never {
+  const line = 'line' in detail && detail.line !== null ? `:${detail.line}` : '';
+  throw new ConcordatError<TableError>(detail, `${detail.file}${line}: ${describe(detail)}`, options);
+}
+
+function describe(detail: TableError): string {
+  switch (detail.code) {
+    case 'CSV_EMPTY':
+      return 'the file is empty';
+    case 'CSV_TOO_LARGE':
+      return `the ${detail.what} is larger than ${detail.limit}`;
+    case 'CSV_NOT_A_TABLE':
+      return `the file is ${detail.kind}`;
+    case 'CSV_ENCODING': {
+      const byte = detail.byte === null ? 'the end' : `byte 0x${detail.byte.toString(16).padStart(2, '0')}`;
+      return `${byte} at offset ${detail.offset} ${detail.reason}`;
+    }
+    case 'CSV_FILTER_INVALID':
+      return `a condition on rows: ${detail.reason}`;
+    case 'CSV_SIGNS_MIXED':
+      return (
+        `the signs of "${detail.field}" are unclear: ${detail.reason}; in a dialect, "minus" says what a minus marks: ` +
+        'a "reversal" such as a refund, an ordinary "debit", an ordinary "credit", or nothing ("ignored")'
+      );
+    case 'CSV_MALFORMED':
+      return detail.reason;
+    case 'CSV_COLUMN_MISSING':
+      return `no column for "${detail.field}" (looked for ${quoted(detail.columns)})${detail.hint === null ? '' : `; ${detail.hint}`}`;
+    case 'CSV_COLUMN_AMBIGUOUS':
+      if (detail.columns.length === 1)
+        return `"${detail.field}" has both the column ${quoted(detail.columns)} and a value in "constants": remove the constant, or rename the column with "columns"`;
+      return `more than one column for "${detail.field}": ${quoted(detail.columns)}`;
+    case 'CSV_TOO_MANY_TO_NUMBER':
+      return `more than ${detail.limit} rows would have to be numbered in memory: select fewer, or export a column for "${detail.field}"`;
+    case 'CSV_TOO_MANY_BAD_ROWS':
+      return `more than ${detail.limit} rows cannot be read`;
+    case 'CSV_ROW_INVALID':
+      return detail.column === null
+        ? detail.reason
+        : `column ${JSON.stringify(detail.column)}: ${detail.reason}`;
+  }
+}

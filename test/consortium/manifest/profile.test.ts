@@ -1,0 +1,135 @@
+import { describe, expect, it } from 'vitest';
+import { createDkgOffer } from '../../../src/consortium/dkg/offer.js';
+import { oprfLimitsFor, privacyNotice } from '../../../src/consortium/manifest/profile.js';
+import {
+  keySharingOf,
+  type ManifestProposalOptions,
+} from '../../../src/consortium/setup/manifest-proposal.js';
+import { proposeManifest, setupKeys } from '../../../src/consortium/setup/setup.js';
+import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
+import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
+import { partition } from '../../../src/data/schema/partition.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { oprfCost } from '../../../src/protocol/oprf/messages.js';
+
+const suite = defaultSuite(await loadBls());
+const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;
+const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['account'], fields });
+const filled = (byte: number) => new Uint8Array(32).fill(byte);
+const banks = [...'abcd'].map((id, i) => {
+  const secrets = dryRunSecrets(filled(i));
+  const keyOffer = createDkgOffer(
+    id,
+    { oneTime: filled(100 + i), share: null },
+    null,
+    secrets,
+    suite.identity,
+  );
+  return { ...setupKeys(suite.bls, secrets, id, filled(0)), keyOffer };
+});
+const withoutOffers = banks.map(({ keyOffer: _, ...bank }) => bank);
+const propose = (options: Partial<ManifestProposalOptions>) =>
+  proposeManifest({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
+
+describe('a proposal', () => {
+  it('is private and opens no statistics by default', () =>
+    expect(propose({ records: 1000, parameters: { delta: 5 } })).toMatchObject({
+      profile: 'private',
+      parameters: { delta: 5, statistics: 'none' },
+      oprf: { version: 1, budget: 50, allowance: 2100 },
+    }));
+
+  it('opens totals by default under shared', () =>
+    expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('aggregate'));
+
+  it.each([
+    ['PROFILE_RECORDS_MISSING', { banks: withoutOffers }],
+    ['PROFILE_RECORDS_INVALID', { records: 0 }],
+    ['PROFILE_RECORDS_INVALID', { records: 1.5 }],
+    ['PROFILE_PROTECTS_NOTHING', { records: 9, faults: 0 }],
+    ['PROFILE_HASH_PARTITION', { records: 9, schema: partition(schema, 2)[0]! }],
+    ['PROFILE_INVALID', { profile: 'open' as never }],
+    ['PROFILE_INVALID', { profile: 'shared' as const, oprf: { version: 1, budget: 1, allowance: 1 } }],
+    ['OPRF_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
+  ])('is refused with %s rather than made shared', (code, options) =>
+    expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
+  );
+
+  it('with hash partitions gets no dealing under private, and no manifest', () => {
+    const hashed = partition(schema, 2)[0]!;
+    const refusal = expect.objectContaining({ detail: { code: 'PROFILE_HASH_PARTITION', partitions: 2 } });
+    const proposal = { ...propose({ records: 9, schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
+    expect(() => keySharingOf(proposal, [])).toThrow(refusal);
+    const consortium = {
+      name: 'x',
+      ids: [...'abcd'],
+      faults: 1,
+      schema: hashed,
+      suite,
+      random: new Random(1),
+    };
+    expect(() => createConsortium({ ...consortium, oprf: { budget: 1, allowance: 0 } })).toThrow(refusal);
+    expect(propose({ profile: 'shared', schema: hashed, banks: withoutOffers }).schema).toBe(hashed);
+  });
+
+  it('cannot be labelled private in its document while its terms are shared', () => {
+    const document = proposalDocument(propose({ profile: 'shared', banks: withoutOffers }));
+    expect(() => readSetupDocument({ ...document, profile: 'private' })).toThrow(
+      'the terms are those of shared',
+    );
+  });
+});
+
+it('no manifest is private with f = 0', () => {
+  const options = { name: 'x', ids: ['a'], faults: 0, schema, suite, random: new Random(1) };
+  expect(() => createConsortium({ ...options, oprf: oprfLimitsFor(1) })).toThrow(
+    /manifest refused: private protects nothing/,
+  );
+});
+
+it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
+  'the allowance for %i records covers them all and fits a manifest',
+  (records) => {
+    const { allowance } = oprfLimitsFor(records);
+    expect(allowance).toBeGreaterThanOrEqual(oprfCost(2 * records));
+    expect(allowance).toBeLessThan(2 ** 32);
+  },
+);
+
+describe('the privacy notice', () => {
+  const shared = { banks: Array(7).fill(0), faults: 2, schema, parameters: { statistics: 'none' } } as const;
+  const hidden = { ...shared, oprf: { budget: 3000, allowance: 30, period: 3600 } };
+
+  it('has five lines, and never presents the rate limit as a bound', () => {
+    for (const terms of [shared, hidden]) {
+      expect(privacyNotice(terms)).toHaveLength(5);
+      expect(privacyNotice(terms)[4]).toContain('it is no privacy bound');
+    }
+  });
+
+  it('promises nothing under shared', () =>
+    expect(privacyNotice(shared).join()).toMatch(
+      /can obtain any record.*any member can run a dictionary attack/,
+    ));
+
+  it('states the thresholds and the guess bound of these terms under private', () =>
+    expect(privacyNotice(hidden).join()).toMatch(
+      /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can test 10,000 guesses every 3,600 s, and 100 more/,
+    ));
+
+  it('says that a leader reads a record of two banks, but only where it can', () => {
+    const [amongFour] = privacyNotice({ ...hidden, banks: Array(4).fill(0), faults: 1 });
+    expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold.*concordat match/);
+    expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
+  });
+
+  it.each(['aggregate', 'open'] as const)('says what %s statistics give away', (statistics) =>
+    expect(privacyNotice({ ...hidden, parameters: { statistics } })[3]).toMatch(
+      /single changed balance exactly.*isolate a bank.*shift the sum at will/,
+    ),
+  );
+});

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { invariant } from '../../../src/consortium/signing/invariant.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
+
+it('an invariant that is broken is no message refused: it says what is wrong, and reaches the host', () => {
+  expect(() => invariant(true, 'all is well')).not.toThrow();
+  let thrown: unknown;
+  try {
+    invariant(false, 'an epoch is decided once');
+  } catch (error) {
+    thrown = error;
+  }
+  expect(isConcordatError(thrown)).toBe(false);
+  expect((thrown as Error).message).toBe('invariant broken: an epoch is decided once');
+});
+
+it('no run of honest banks breaks one', async () => {
+  const fixture = await consortium(4, 1);
+  const net = new Net(fixture, { datasets: [0, 1, 2, 3].map(() => sampleDataset()) });
+  expect(() => net.start().run()).not.toThrow();
+  expect(net.sealed([0, 1, 2, 3])).toBe(true);
+});

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { MAX_BANKS } from '../../../src/consortium/manifest/manifest.js';
+import { statementCodec } from '../../../src/consortium/signing/statement.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { resultStatement } from '../../../src/protocol/seal/seal.js';
+
+test('a result of the most banks there can be, with a hundred million keys unopened of each, is a statement', () => {
+  const result = resultStatement(Number.MAX_SAFE_INTEGER, {
+    value: new Uint8Array(32),
+    root: new Uint8Array(32),
+    base: { root: new Uint8Array(32), leaves: 2 ** 32 - 1, rows: 2 ** 32 - 2 },
+    totals: {
+      unanimous: 2 ** 40,
+      settled: 2 ** 40,
+      disputed: 2 ** 40,
+      unvouched: 2 ** 40,
+      unresolved: 2 ** 40,
+    },
+    unopened: Array.from({ length: MAX_BANKS }, () => 1e8),
+  });
+  expect(decode(statementCodec, encode(statementCodec, result))).toEqual(result);
+});
+
+test('a statement that is longer than any is refused: two of them make a proof, which goes to all', () => {
+  const long = { type: 'result', epoch: 1, slot: null, body: new Uint8Array(2 ** 12) } as const;
+  expect(() => decode(statementCodec, encode(statementCodec, long))).toThrow('body');
+});

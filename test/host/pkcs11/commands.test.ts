@@ -1,0 +1,244 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { build, concordat, ROOT, refusal } from '../../cli/built.js';
+import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
+import { blocksOf, textOf } from '../../package/documents.js';
+import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
+
+const world = new World();
+const children: ChildProcess[] = [];
+const [ENROL, ENROL_NEW, INIT] = blocksOf(textOf('docs/guides/hardware-token.md')).flatMap(({ code }) =>
+  code.trim().replaceAll('concordat ', '').split('\n'),
+) as [string, string, string];
+const LOGIN = 'token login north/north.keystore.json --pin-file pin';
+
+const wordsOf = (line: string, bank = ''): string[] =>
+  line.replaceAll('$BANK', bank).replace('$MODULE', MODULE).split(' ');
+
+/** Starts a command line in a process of its own. */
+function start(line: string, bank = '', nodeOptions: readonly string[] = []) {
+  const program = [...nodeOptions, join(ROOT, 'dist/cli/main.js')];
+  const child = spawn(process.execPath, [...program, ...wordsOf(line, bank)], { cwd: world.path });
+  children.push(child);
+  const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (run.output += chunk));
+  return run;
+}
+type Started = ReturnType<typeof start>;
+
+async function expectDone(runs: readonly Started[]): Promise<void> {
+  await Promise.all(runs.map(async (run) => expect(await run.ended, run.output).toBe(0)));
+}
+
+async function said(run: Started, text: string): Promise<void> {
+  await vi.waitUntil(() => run.output.includes(text) || run.child.exitCode !== null, 120_000);
+  expect(run.output).toContain(text);
+}
+
+/** Runs a command line in this process, in a subfolder, and returns its standard output. */
+async function must(line: string, bank = '', cwd = '.'): Promise<string> {
+  const { code, stdout, stderr } = await concordat(world.at(cwd), ...wordsOf(line, bank));
+  expect(code, `${line}: ${stderr}`).toBe(0);
+  return stdout;
+}
+
+/** Runs these banks' nodes, each in a new process, until the epoch is sealed with the records of all. */
+async function seal(banks: readonly string[], epoch: number): Promise<void> {
+  await expectDone(banks.map((bank) => start(`node --config $BANK/node.json --until ${epoch}`, bank)));
+  for (const bank of banks) {
+    const { inputs } = world.json(`${bank}/results/00000${epoch}/seal.json`);
+    expect([...inputs!].sort()).toEqual([...banks].sort());
+  }
+}
+
+beforeAll(() => {
+  build();
+  vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
+  world.secret('pin', `${PIN}\n`);
+  const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
+  world.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
+  world.write('export.csv', 'account,balance\n1,10\n2,20\n');
+  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script']);
+});
+
+afterAll(() => {
+  for (const child of children) child.kill('SIGKILL');
+  world.remove();
+});
+
+it('a missing package is named in one line', async () => {
+  const hooks = `export const resolve = (name, ...rest) => rest[1](name.replace(/^pkcs11js$/, 'absent'), rest[0]);`;
+  world.write('hooks.mjs', hooks);
+  world.write('hide.mjs', `(await import('node:module')).register('./hooks.mjs', import.meta.url);`);
+  const keystore = { format: 'concordat-token-keystore', version: 1, label: 'x', wrapped: '00' };
+  world.secret('x.keystore.json', { ...keystore, module: world.at('vendor.so') });
+  const run = start('token login x.keystore.json --pin-file pin', '', ['--import', './hide.mjs']);
+  expect(await run.ended).toBe(2);
+  expect(run.output).toBe('concordat: a token needs a package: npm install pkcs11js@2.1.6\n');
+});
+
+it.each(['absent.so', 'pin/absent.so'])(
+  'a library %s that does not exist is unreadable input',
+  async (module) => {
+    const line = ENROL_NEW.replace('$MODULE', module);
+    expect(refusal(await concordat(world.path, ...wordsOf(line, 'x')), 2)).toContain('no such file');
+  },
+);
+
+it.skipIf(!hasSoftHsm)('a script that repeats an enrolment tries a wrong PIN only once', async () => {
+  world.secret('wrong-pin', '000000');
+  const words = wordsOf(`${ENROL_NEW.replace('file pin', 'file wrong-pin')} --kdf-cost 10`, 'script');
+  for (const reason of ['CKR_PIN_INCORRECT', 'so none is tried'])
+    expect(refusal(await concordat(world.path, ...words), 2)).toContain(reason);
+});
+
+it.skipIf(!hasSoftHsm)(
+  'the steps of a setup take a token keystore, and a rotation keeps its kind',
+  async () => {
+    mkdirSync(world.at('steps'));
+    const step = (line: string, bank = '') => must(line, bank, 'steps');
+    const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
+    await step(
+      `token enrol --new a.keystore.json --module $MODULE --label steps --pin-file ../pin --backup a.backup.json --kdf-cost 10`,
+    );
+    await step(`keygen --profile shared ${unlock}`, 'a');
+    await step('keygen --profile shared --id b --kdf-cost 10');
+    await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
+    const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
+    for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
+    for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
+    await step(`manifest ${reveals} a.signature.json b.signature.json`);
+    expect(world.json('steps/manifest.json').banks).toHaveLength(2);
+
+    for (const [bank, other, reason] of [
+      ['a', 'b', 'only the current keys are in a token'],
+      ['b', 'a', 'only the new keys are in a token'],
+    ]) {
+      const words = wordsOf(
+        `rotate start rotation --bank ${bank} --old ${bank}.keystore.json ${unlock}`,
+        other,
+      );
+      expect(refusal(await concordat(world.at('steps'), ...words), 2)).toContain(reason);
+    }
+  },
+);
+
+describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', { timeout: 400_000 }, () => {
+  const OTHERS = ['south', 'east', 'west'];
+  const FOUNDERS = ['north', ...OTHERS];
+  const CHECK = 'node check --config north/node.json';
+  const check = () => concordat(world.path, ...wordsOf(CHECK));
+  let spareAddress = '';
+
+  it('is created, and seals epochs', async () => {
+    const addresses = await freeAddresses(5);
+    spareAddress = addresses[4]!;
+    const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
+    world.write('consortium.json', {
+      schema: 'schema.json',
+      records: 100,
+      banks,
+      epochs: { gatherMs: 600_000 },
+    });
+    expect(refusal(await concordat(world.path, ...wordsOf(INIT, 'north')), 2)).toContain('token enrol --new');
+    await must(`${ENROL_NEW} --kdf-cost 10`, 'north');
+    const plainInit = INIT.replace('--pin-file pin', '--kdf-cost 10');
+    await expectDone([start(INIT, 'north'), ...OTHERS.map((bank) => start(plainInit, bank))]);
+    await seal(FOUNDERS, 1);
+    expect(world.text('north/results/000000/changes.csv')).toContain('2,20');
+  });
+
+  it('replaces a lost token keystore from the backup', async () => {
+    const enrol = wordsOf(ENROL.replace('north.backup', 'second.backup'));
+    expect(refusal(await concordat(world.path, ...enrol), 2)).toContain('in a token already');
+    const backup = world.text('north.backup.json');
+    renameSync(world.at('north.backup.json'), world.at('north/north.keystore.json'));
+    await must(ENROL);
+    expect(world.text('north.backup.json')).toBe(backup);
+    expect(world.json('north/north.keystore.json').format).toBe('concordat-token-keystore');
+    expect(statSync(world.at('north/north.keystore.json')).mode & 0o077).toBe(0);
+    await must(CHECK);
+  });
+
+  it('tries a wrong PIN once, however often the node is started', async () => {
+    world.secret('pin', '000000');
+    for (const reason of ['refused the PIN (CKR_PIN_INCORRECT)', 'so none is tried']) {
+      const node = start('node --config north/node.json');
+      expect(await node.ended).toBe(2);
+      expect(node.output).toContain(reason);
+    }
+    world.secret('pin', PIN);
+    expect(refusal(await check(), 2)).toMatch(/keys\.keystore: .*concordat token login/);
+    expect(await must(LOGIN)).toContain('accepts the PIN');
+    await must(CHECK);
+  });
+
+  it('signs the policy of its break ledger', async () => {
+    vi.stubEnv('CONCORDAT_KEY_PASSWORD', PASSWORD);
+    const key = (await must('breaks person ann.pem')).trim();
+    world.write('people.json', [{ name: 'ann', may: ['propose'], key }]);
+    await must('breaks policy people.json --config north/node.json');
+    await must('breaks verify --config north/node.json');
+  });
+
+  it('rotates the keys inside the token, after a restart', async () => {
+    const rotate = (line: string, bank: string) => {
+      const keystore = bank === 'north' ? 'new.keystore.json --pin-file ../pin' : '$BANK.keystore.json';
+      return must(`rotate ${line} --keystore ${keystore} --json`, bank, bank);
+    };
+    await must(
+      'token enrol --new north/new.keystore.json --module $MODULE --label north --pin-file pin --backup new.backup.json --kdf-cost 10',
+    );
+    const { fingerprint } = JSON.parse(
+      await rotate('start ../rotation --bank north --old north.keystore.json', 'north'),
+    );
+    for (const bank of OTHERS) await rotate(`approve ../rotation --fingerprint ${fingerprint}`, bank);
+    for (const line of ['deal ../rotation', 'sign ../rotation', 'install ../rotation --epoch 2'])
+      for (const bank of FOUNDERS) await rotate(line, bank);
+    await seal(FOUNDERS, 2);
+    expect(existsSync(world.at('north/successors/2.succession.json'))).toBe(true);
+  });
+
+  it('admits a bank that has a token too', async () => {
+    await must(`${ENROL_NEW} --kdf-cost 10`, 'central');
+    const joining = start('node join --bank central --data export.csv --pin-file pin');
+    await said(joining, 'waiting for');
+    const fingerprint = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
+    const add = `node add-bank central --config $BANK/node.json --address ${spareAddress} --fingerprint ${fingerprint} --epoch 3`;
+    const adding = FOUNDERS.map((bank) => start(add, bank));
+    for (const run of adding) await said(run, 'waiting for the node to switch');
+    const sealing = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 3', bank));
+    await expectDone([...adding, joining]);
+    await expectDone([...sealing, start('node --config central/node.json --until 3')]);
+    expect(world.json('south/results/000003/seal.json').inputs).toHaveLength(5);
+  });
+
+  it('removes a bank', async () => {
+    const staying = ['north', 'central', 'south', 'east'];
+    const removing = staying.map((bank) =>
+      start('node remove-bank west --config $BANK/node.json --epoch 4', bank),
+    );
+    for (const run of removing) await said(run, 'waiting for the node to switch');
+    await seal(staying, 4);
+    await expectDone(removing);
+  });
+
+  it('stops the nodes whose tokens are gone, and seals the epoch when they are back', async () => {
+    const run = (bank: string) => start('node --config $BANK/node.json --until 5', bank);
+    const nodes = ['north', 'central'].map(run);
+    for (const node of nodes) await said(node, 'in service');
+    renameSync(world.at('tokens'), world.at('tokens.away'));
+    const others = ['south', 'east'].map(run);
+    for (const node of nodes) {
+      expect(await node.ended, node.output).toBe(1);
+      expect(node.output).toContain('"code":"TOKEN_FAILED"');
+      expect(node.output).toMatch(/^concordat: the token did not sign: CKR_\w+$/m);
+    }
+    renameSync(world.at('tokens.away'), world.at('tokens'));
+    await expectDone([...['north', 'central'].map(run), ...others]);
+    expect(world.json('north/results/000005/epoch.json').state).toBe('complete');
+  });
+});

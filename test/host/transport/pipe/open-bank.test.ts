@@ -1,0 +1,32 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { manifestDocument } from '../../../../src/consortium/manifest/documents.js';
+import { defineSchema } from '../../../../src/data/schema/schema-json.js';
+import { secureTransport } from '../../../../src/host/transport/pipe/secure-transport.js';
+import { EmbeddedWorld, ROWS } from '../../../node/bank/embedded-world.js';
+import { COUNTING_MACHINE } from '../../../node/service/ledger-api.js';
+import { BANKS, founded, KEYS } from '../../../node/service/world.js';
+import { Broker, meddling } from './broker.js';
+
+it('banks on a meddling relay seal epochs before and after a change of manifest', async () => {
+  const world = new EmbeddedWorld();
+  onTestFinished(async () => {
+    await world.closeAll();
+    world.remove();
+  });
+  // With a replicated log, the links of both manifests run side by side during the change.
+  const replication = { machine: '../machine.mjs' };
+  await world.configure({ transport: 'custom', listen: undefined, peers: undefined, replication });
+  world.write('machine.mjs', COUNTING_MACHINE);
+  const broker = new Broker(meddling);
+  for (const bank of BANKS) await world.open([bank], { transport: secureTransport(broker.pipe(bank)) });
+  for (const { rows } of await world.seal(0)) expect(rows).toEqual(ROWS);
+
+  const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
+  const schema = defineSchema({ name: 'x', version: 2, absence: 'abstain', key: ['k'], fields });
+  const successor = manifestDocument(founded(KEYS, schema));
+  for (const bank of BANKS) world.write(`${bank}/successors/1.manifest.json`, successor);
+  await world.said(BANKS, 'manifest changed');
+  for (const result of await world.seal(1))
+    expect(result).toMatchObject({ rows: ROWS, manifest: { schema: { version: 2 } } });
+  expect(world.errors).toEqual([]);
+});

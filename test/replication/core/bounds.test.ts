@@ -1,0 +1,74 @@
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { describe, expect, it } from 'vitest';
+import { BatchPool } from '../../../src/replication/core/log/batch-pool.js';
+import { StateTransfer } from '../../../src/replication/core/log/state-transfer.js';
+import { tally } from '../../../src/replication/sim/log/payments.js';
+import { signed } from './operations-fixture.js';
+
+describe('a replica that never leads', () => {
+  it('holds no batch that was executed', async () => {
+    const pool = new BatchPool();
+    const held = ['a', 'b', 'c'].map((name) => {
+      const pending = pool.add(signed([tally(name)]))!;
+      pool.makeReady(pending);
+      if (name !== 'a') pool.delete(pending.id);
+      return new WeakRef(pending);
+    });
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    runInNewContext('gc')();
+    expect(held.map((each) => each.deref()?.state)).toEqual(['ready', undefined, undefined]);
+    expect(pool.take()).toHaveLength(1);
+  });
+});
+
+describe('a transfer among seven replicas', () => {
+  const positions = ['0', '1'];
+  const [TRUE, FALSE] = [Uint8Array.of(1), Uint8Array.of(0)];
+
+  /**
+   * Runs a state transfer of at most twelve requests, and reports which replicas were asked and whether the
+   * checkpoint was given up.
+   */
+  function transfer(answer: (source: number) => Uint8Array[] | null) {
+    const asked: { to: number; requestId: number }[] = [];
+    let givenUp = false;
+    const fetching = new StateTransfer(
+      0,
+      7,
+      {
+        task() {},
+        timer() {},
+        suspected() {},
+        send: (to, message) => message.type === 'ask' && asked.push({ to, requestId: message.requestId }),
+        unavailable() {
+          givenUp = true;
+        },
+      },
+      () => 0,
+    );
+    fetching.begin({ index: 5, root: TRUE, proof: TRUE }, []);
+    fetching.onWanted(5, positions);
+    for (const { to, requestId } of asked) {
+      if (asked.length === 12) break;
+      const parts = answer(to);
+      fetching.onParts(to, requestId, parts);
+      if (parts?.includes(FALSE)) fetching.onInvalidPart(to, positions);
+      else if (parts) fetching.onWanted(5, positions);
+    }
+    return { asked: asked.map(({ to }) => to).join(''), givenUp };
+  }
+
+  it('gives up a checkpoint that is gone, though two Byzantine peers answer with false parts', () => {
+    expect(transfer((source) => (source % 3 === 1 ? [FALSE, FALSE] : null))).toEqual({
+      asked: '123456',
+      givenUp: true,
+    });
+  });
+
+  it('leaves a source that gives true parts one by one, and stays with one that gives all', () => {
+    expect(transfer((source) => (source === 1 ? [TRUE] : [TRUE, TRUE])).asked).toBe('122222222222');
+  });
+});

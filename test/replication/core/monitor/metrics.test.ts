@@ -1,0 +1,151 @@
+import { describe, expect, it } from 'vitest';
+import { countedAuthenticator } from '../../../../src/replication/core/engine/authenticator.js';
+import type { ReplicaOutput, ReplicaStatus } from '../../../../src/replication/core/log/replica.js';
+import { healthOf, ReplicationMetrics } from '../../../../src/replication/core/monitor/metrics.js';
+import { AUTHENTICATORS } from '../operations-fixture.js';
+
+const STATUS: ReplicaStatus = {
+  role: 'leader',
+  view: 3,
+  leader: 0,
+  committed: 9,
+  reported: 9,
+  stable: 5,
+  last: 9,
+  accepts: true,
+  abstains: false,
+  applied: 8,
+  pending: { batches: 2, ready: 0, entries: 1 },
+  fetching: null,
+  successor: null,
+  inspected: { nodes: 4, records: 2 },
+  waits: { progress: 0, checkpoint: 0, peers: 0 },
+  leaderSlowness: 0,
+};
+const executed = (index: number, checkpoint: boolean): ReplicaOutput => ({
+  type: 'executed',
+  index,
+  checkpoint,
+  results: [
+    {
+      bank: 0,
+      number: index,
+      digest: null,
+      status: 'executed',
+      outcomes: [
+        { type: 'done', value: new Uint8Array(0) },
+        { type: 'denied', code: 'compliance' },
+      ],
+    },
+  ],
+});
+const stable = (index: number): ReplicaOutput => ({
+  type: 'stable',
+  checkpoint: { index, root: new Uint8Array(32), proof: new Uint8Array(0) },
+});
+
+describe('the metrics of a replica', () => {
+  it('measure how long an entry stays in each phase, by the clock of the host', () => {
+    const metrics = new ReplicationMetrics();
+    metrics.observe(1000, [{ type: 'phase', index: 1, phase: 'proposed' }]);
+    metrics.observe(1020, [
+      { type: 'task', task: { type: 'execute', index: 1, payload: new Uint8Array(0) } },
+    ]);
+    metrics.observe(1021, [executed(1, false)]);
+    const lines = metrics.text(STATUS).split('\n');
+    expect(lines).toContain('concordat_replication_phase_seconds_bucket{phase="proposed",le="0.01"} 0');
+    expect(lines).toContain('concordat_replication_phase_seconds_bucket{phase="proposed",le="0.025"} 1');
+    expect(lines).toContain('concordat_replication_phase_seconds_sum{phase="proposed"} 0.02');
+    expect(lines).toContain('concordat_replication_phase_seconds_count{phase="ordered"} 1');
+  });
+
+  it('count outcomes, denials, suspicions apart from proof, and views after the first', () => {
+    const metrics = new ReplicationMetrics();
+    metrics.observe(0, [
+      executed(1, false),
+      { type: 'leader', view: 1, leader: 0 },
+      { type: 'leader', view: 1, leader: 2 },
+      { type: 'leader', view: 2, leader: 1 },
+      { type: 'suspected', replica: 2, reason: 'slow' },
+      { type: 'proven', replica: 2, fault: 'two "views"\n', proof: new Uint8Array(0) },
+      { type: 'refused', from: 1, code: 'ENCODING_TRUNCATED' },
+    ]);
+    const text = metrics.text(STATUS, { storageBytes: 4096 });
+    for (const line of [
+      'concordat_replication_operations_total{outcome="done"} 1',
+      'concordat_replication_denied_total{demand="compliance"} 1',
+      'concordat_replication_suspicions_total{reason="slow"} 1',
+      'concordat_replication_faults_total{fault="two \\"views\\"\\n"} 1',
+      'concordat_replication_refused_total{code="ENCODING_TRUNCATED"} 1',
+      'concordat_replication_view_changes_total 1',
+      'concordat_replication_storage_bytes 4096',
+    ])
+      expect(text.split('\n')).toContain(line);
+    expect(text).not.toContain('signatures_total');
+  });
+
+  it('count a batch that is ordered again by its operations, as one that is executed', () => {
+    const metrics = new ReplicationMetrics();
+    const first = executed(1, false) as Extract<ReplicaOutput, { type: 'executed' }>;
+    metrics.observe(0, [{ ...first, results: [{ ...first.results[0]!, status: 'repeated' }] }]);
+    expect(metrics.text(STATUS)).toContain('operations_total{outcome="repeated"} 2\n');
+  });
+
+  it('are text that Prometheus reads: each name explained once, before its samples', () => {
+    const text = new ReplicationMetrics().text(STATUS, { signatures: 1, verifications: 2 });
+    const known = new Set<string>();
+    for (const line of text.trimEnd().split('\n')) {
+      const [, name] = /^# TYPE (\S+) (?:counter|gauge|histogram)$/.exec(line) ?? [];
+      if (name) {
+        expect(known.has(name)).toBe(false);
+        known.add(name);
+      } else if (!line.startsWith('#')) {
+        expect(line).toMatch(/^[a-z_]+(\{[^}]*\})? -?[0-9.e+-]+$/);
+        expect([...known].some((each) => line.startsWith(each))).toBe(true);
+      }
+    }
+  });
+
+  it('count signatures without changing them', () => {
+    const counted = countedAuthenticator(AUTHENTICATORS[1]!);
+    const statement = Uint8Array.of(1);
+    expect(counted.verify(1, statement, counted.sign(statement))).toBe(true);
+    expect(counted.verify(0, statement, counted.sign(statement))).toBe(false);
+    expect([counted.signatures, counted.verifications]).toEqual([2, 2]);
+  });
+});
+
+describe('the health of a replica', () => {
+  const health = (changes: Partial<ReplicaStatus>, metrics = { proven: 0 }) => {
+    const { score, lowest } = healthOf({ ...STATUS, ...changes }, metrics);
+    return [score, lowest];
+  };
+
+  it('is that of its lowest factor, and names it', () => {
+    expect(health({ pending: { ...STATUS.pending, entries: 0 } })).toEqual([100, 'leader']);
+    expect(health({ leader: null })).toEqual([0, 'leader']);
+    expect(health({ fetching: 12 })).toEqual([0, 'state']);
+    expect(health({ pending: { ...STATUS.pending, entries: 32 } })).toEqual([50, 'execution']);
+    expect(health({}, { proven: 1 })).toEqual([50, 'faults']);
+  });
+
+  it('falls while the log is stalled, the leader is slow, or the replica lags or is cut off', () => {
+    const waiting = (waits: Partial<ReplicaStatus['waits']>) =>
+      health({ waits: { ...STATUS.waits, ...waits } });
+    expect(waiting({ progress: 0.6 })).toEqual([50, 'progress']);
+    expect(waiting({ progress: 7 })).toEqual([0, 'progress']);
+    expect(waiting({ checkpoint: 1.2 })).toEqual([50, 'checkpoints']);
+    expect(waiting({ peers: 2 })).toEqual([0, 'peers']);
+    expect(health({ abstains: true })).toEqual([0, 'voting']);
+    expect(health({ leaderSlowness: 0.75 })).toEqual([40, 'throughput']);
+    expect(health({ reported: 59 })).toEqual([50, 'lag']);
+  });
+
+  it('has checkpoints that wait only until a later one is stable', () => {
+    const metrics = new ReplicationMetrics();
+    metrics.observe(0, [executed(4, true), executed(5, false), executed(8, true), executed(9, true)]);
+    expect(metrics.pendingCheckpoints).toBe(3);
+    metrics.observe(0, [stable(8)]);
+    expect(metrics.pendingCheckpoints).toBe(1);
+  });
+});

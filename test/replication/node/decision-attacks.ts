@@ -1,0 +1,215 @@
+/** The properties of `DecisionHost`, as scripts that both its test file and the mutation tests run. */
+
+import { ok, deepStrictEqual as same } from 'node:assert';
+import type { Clock } from '../../../src/host/clock.js';
+import { verifyDecision } from '../../../src/replication/core/decisions/document.js';
+import { raftRule } from '../../../src/replication/core/decisions/terms.js';
+import {
+  DecisionHost,
+  type DecisionHostOptions,
+  MAX_QUESTIONS,
+  ROTATION_MS,
+  type VoteOptions,
+} from '../../../src/replication/node/decision-host.js';
+import { Disk, systemError } from '../../host/storage/disk.js';
+import { consortium } from '../../protocol/fixtures/network.js';
+
+const { manifest, secrets, suite } = await consortium(4, 1);
+const APPROVE: VoteOptions = { id: 'fee', subject: 'Raise the fee', choice: 'approve' };
+
+/** Returns the code with which a call fails, or `done`. */
+const endOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'done',
+    (error) => error.code,
+  );
+
+/** Four decision hosts with disks in memory, on a clock that the script advances. */
+class Banks {
+  readonly hosts: DecisionHost[] = [];
+  readonly disks = secrets.map(() => new Disk());
+  /** The number of messages that each bank has sent. */
+  readonly sent = secrets.map(() => 0);
+  readonly failures: unknown[] = [];
+  readonly refusedFrom: number[] = [];
+  readonly receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
+  readonly #timers = new Set<{ at: number; callback: () => void }>();
+  #now = 0;
+  readonly #clock: Clock = {
+    after: (milliseconds, callback) => {
+      const timer = { at: this.#now + milliseconds, callback };
+      this.#timers.add(timer);
+      return () => void this.#timers.delete(timer);
+    },
+  };
+
+  /** Starts or restarts a bank's host. */
+  async open(index: number, options: Partial<DecisionHostOptions> = {}): Promise<DecisionHost> {
+    await this.hosts[index]?.close();
+    this.hosts[index] = await DecisionHost.open({
+      manifest,
+      suite,
+      index,
+      secrets: secrets[index]!,
+      directory: '/decisions',
+      fileSystem: this.disks[index]!,
+      clock: this.#clock,
+      transport: {
+        start: (receive) => void this.receivers.set(index, receive),
+        send: (to, bytes) => {
+          this.sent[index]!++;
+          this.receivers.get(to)?.(index, bytes);
+        },
+        stop: () => void this.receivers.delete(index),
+      },
+      onOutput: (output) => output.type === 'refused' && this.refusedFrom.push(output.from),
+      onFailure: (failure) => this.failures.push(failure),
+      ...options,
+    });
+    return this.hosts[index];
+  }
+
+  async vote(banks: readonly number[], ballot = APPROVE): Promise<void> {
+    for (const bank of banks) await this.hosts[bank]!.vote(ballot);
+    await this.settle();
+  }
+
+  /** Waits until the hosts have handled all messages, and send no more. */
+  async settle(): Promise<void> {
+    let before: string;
+    do {
+      before = this.sent.join();
+      for (const host of this.hosts) await host.settled();
+    } while (before !== this.sent.join());
+  }
+
+  /** Lets time pass in steps of half a second. */
+  async pass(milliseconds: number): Promise<void> {
+    for (const end = this.#now + milliseconds; this.#now < end; ) {
+      this.#now += 500;
+      for (const timer of [...this.#timers])
+        if (timer.at <= this.#now && this.#timers.delete(timer)) timer.callback();
+      await this.settle();
+    }
+  }
+
+  async outcome(bank: number, id = APPROVE.id): Promise<string | undefined> {
+    return (await this.hosts[bank]!.get(id))?.outcome;
+  }
+}
+
+export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> = {
+  async 'a bank learns of a question from a vote, and keeps a certificate that it did not sign'(banks) {
+    await banks.vote([0]);
+    const [heard] = await banks.hosts[3]!.list();
+    same([heard?.terms.subject, heard?.attempt, heard?.heardFrom], [APPROVE.subject, 0, 0]);
+    const decided = banks.hosts[3]!.decided(APPROVE.id);
+    await banks.vote([1, 2]);
+    same(verifyDecision(manifest, await decided).outcome, 'approved');
+    for (const host of banks.hosts) await host.close();
+    await banks.open(3);
+    same(await banks.outcome(3), 'approved', 'durability: a certificate is forgotten');
+  },
+
+  async 'a restarted bank repeats its vote, and signs no other'(banks) {
+    await banks.vote([0]);
+    const host = await banks.open(0);
+    const size = host.logSize;
+    const changed = await endOf(host.vote({ ...APPROVE, choice: 'reject' }));
+    same(changed, 'DECISION_ALREADY_VOTED', 'equivocation: two choices in one attempt');
+    const other = await endOf(host.vote({ ...APPROVE, subject: 'Lower the fee' }));
+    same(other, 'DECISION_ID_USED', 'equivocation: two questions under one id');
+    same([(await host.vote(APPROVE)).attempt, host.logSize], [1, size]);
+  },
+
+  async 'a vote that could not be written is never sent'(banks) {
+    banks.disks[0]!.fault = (operation) => {
+      if (operation === 'fsync') throw systemError('ENOSPC');
+    };
+    const decided = endOf(banks.hosts[0]!.decided(APPROVE.id));
+    same(await endOf(banks.hosts[0]!.vote(APPROVE)), 'LOG_FAILED');
+    await banks.vote([1, 2]);
+    await banks.pass(60_000);
+    same(banks.sent[0], 0, 'durability: a vote was sent before it was written');
+    same([await decided, banks.failures.length], ['LOG_FAILED', 1]);
+  },
+
+  async 'votes that are hours apart decide, although a voter has forgotten the earlier ones'(banks) {
+    await banks.vote([0, 1]);
+    await banks.pass(120_000);
+    same(await banks.outcome(0), 'timeout');
+    await banks.open(2);
+    await banks.vote([2]);
+    await banks.pass(ROTATION_MS);
+    same(await banks.outcome(2), 'approved', 'termination: earlier votes are not resent');
+  },
+
+  async 'a vote without an attempt joins the one that f + 1 banks have reached'(banks) {
+    await banks.vote([0, 1], { ...APPROVE, choice: 'reject' });
+    await banks.vote([2]);
+    await banks.vote([0, 1], { ...APPROVE, attempt: 2 });
+    same((await banks.hosts[2]!.get(APPROVE.id))?.invited, 2);
+    await banks.vote([2]);
+    same((await banks.hosts[3]!.decided(APPROVE.id)).attempt, 2);
+  },
+
+  async 'a bank that lost its log gets the certificates back, and votes only where it never has'(banks) {
+    const earlier = ['first', 'second'];
+    for (const id of earlier) await banks.vote([0, 1, 2], { ...APPROVE, id });
+    await banks.vote([0]);
+    await banks.hosts[0]!.close();
+    banks.disks[0] = new Disk();
+    same(await endOf(banks.open(0)), 'LOG_MISSING');
+    await banks.open(0, { log: 'lost' });
+    const host = await banks.open(0);
+    const again = await endOf(host.vote({ ...APPROVE, choice: 'reject' }));
+    same(again, 'DECISION_VOTES_LOST', 'equivocation: a bank votes again after it lost its log');
+    await banks.pass(earlier.length * ROTATION_MS);
+    for (const id of earlier) same(await banks.outcome(0, id), 'approved');
+    await banks.vote([0, 1, 2], { ...APPROVE, id: 'later', neverVoted: true });
+    same(await banks.outcome(0, 'later'), 'approved');
+  },
+
+  async 'a flood of questions takes bounded memory and no disk, and displaces only its own'(banks) {
+    await banks.vote([1]);
+    const victim = banks.hosts[0]!;
+    const size = victim.logSize;
+    for (let i = 0; i < MAX_QUESTIONS + 5; i++) await banks.vote([3], { ...APPROVE, id: `spam-${i}` });
+    // By changing its vote, the flooder makes the victim hold a proof, which a voter would write to its log.
+    await banks.open(3, { log: 'lost' });
+    await banks.vote([3], { ...APPROVE, id: `spam-${MAX_QUESTIONS}`, choice: 'reject', neverVoted: true });
+    same((await victim.get(`spam-${MAX_QUESTIONS}`))?.proofs.length, 1);
+    same(victim.logSize, size, 'disk: a peer makes the log grow');
+    const fromFlooder = (await victim.list()).filter(({ heardFrom }) => heardFrom === 3);
+    same(fromFlooder.length, MAX_QUESTIONS, 'memory: the questions of a peer are not bounded');
+    ok(await victim.get(APPROVE.id), 'the question of another peer was displaced');
+  },
+
+  async 'a peer cannot take an id by proposing another subject first'(banks) {
+    await banks.vote([3], { ...APPROVE, subject: 'Pay bank-3' });
+    await banks.vote([0, 1, 2]);
+    for (const host of banks.hosts) same((await host.decided(APPROVE.id)).subject, APPROVE.subject);
+  },
+
+  async 'malformed messages and votes under another rule are refused, and open no question'(banks) {
+    await banks.open(3, { rule: raftRule });
+    await banks.vote([3]);
+    for (const bytes of [new Uint8Array(0), new Uint8Array(3), new Uint8Array(99).fill(255)])
+      banks.receivers.get(0)!(2, bytes);
+    await banks.settle();
+    same(await banks.hosts[0]!.list(), []);
+    same([banks.refusedFrom, banks.failures], [[3, 3, 3, 2, 2, 2], []]);
+  },
+
+  async 'a second host on one folder, and keys of another bank, are refused'(banks) {
+    same(await endOf(banks.open(1, { fileSystem: banks.disks[0]! })), 'LOG_LOCKED');
+    same(await endOf(banks.open(1, { secrets: secrets[2]! })), 'NODE_KEYS_MISMATCH');
+  },
+};
+
+/** Runs one script on four new hosts. It rejects if the property does not hold. */
+export async function attack(title: string): Promise<void> {
+  const banks = new Banks();
+  for (const index of secrets.keys()) await banks.open(index, { log: 'new' });
+  await ATTACKS[title]!(banks);
+}
