@@ -15,7 +15,7 @@ export const breaking = (guarantee, faults) =>
   faults.map(({ file, find, replace, alarm = /^broken:/, ...rest }) => ({
     ...rest,
     guarantee,
-    edits: [{ file: `replication/${file}`, find, replace }],
+    edits: [{ file: `replication/core/${file}`, find, replace }],
     campaign: 'log',
     alarm,
   }));

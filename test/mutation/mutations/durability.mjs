@@ -9,7 +9,7 @@
  */
 const scripted = ({ file, find, replace, alarm = /^broken:/, ...rest }) => ({
   ...rest,
-  edits: [{ file: `replication/${file}`, find, replace }],
+  edits: [{ file: `replication/core/${file}`, find, replace }],
   campaign: 'log',
   alarm,
 });
