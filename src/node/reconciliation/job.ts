@@ -9,6 +9,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
+import { CutSchedule } from '../../protocol/barrier/time.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
@@ -24,7 +25,7 @@ import type {
   Tick,
 } from '../service/job.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../service/reconfiguration.js';
-import { CutSchedule, cronSchedule } from '../service/schedule.js';
+import { cronSchedule } from '../service/schedule.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import { logStateOf, openConnectedBank } from './connected-bank.js';
 import type { EpochDetails } from './epoch-metrics.js';

@@ -26,17 +26,3 @@ export function cronSchedule(
     }
   }, since);
 }
-
-/**
- * The schedule of a partition's node, whose only time is the cut. That time stays due after a seal, because a
- * partition that is behind needs several epochs to reach the others.
- */
-export class CutSchedule extends Schedule {
-  constructor(private readonly cut: number) {
-    super(() => cut, 0);
-  }
-
-  override due(now: number): number {
-    return now > this.cut ? this.cut : 0;
-  }
-}

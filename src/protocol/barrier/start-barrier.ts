@@ -183,8 +183,10 @@ export class StartBarrier {
     this.#catchUp(now.elapsed);
     schedule.due(now.wall, board.served(gate.epoch));
     const due = schedule.due(now.wall, this.served);
+    const isEarly = now.wall <= schedule.closedUntil;
     // A bank that consents to a successor stays out of the epoch, because it may have to sign at any moment.
-    const mayEnter = tick.mayEnter && !this.handshake && !this.forwarder.hasSuccessor && !this.isCatchingUp;
+    const mayEnter =
+      tick.mayEnter && !isEarly && !this.handshake && !this.forwarder.hasSuccessor && !this.isCatchingUp;
     gate.advance({ ...tick, mayEnter }, now, due, publish);
     this.handshake?.advance(board, outbox, now.elapsed);
     this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);

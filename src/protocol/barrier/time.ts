@@ -45,6 +45,8 @@ export class Schedule {
   private lastChecked: number;
   /** The next scheduled time, or infinity if there is none. */
   next: number;
+  /** The time up to which the bank joins no run of the others. */
+  readonly closedUntil: number = Number.NEGATIVE_INFINITY;
 
   /**
    * @param after returns the first scheduled time after the given one: a whole second, or infinity
@@ -116,5 +118,23 @@ export class StragglerTimeout {
     const limit = this.since + Math.min(allowedMs, this.oprfWaitMs);
     this.from = Math.max(this.from, Math.min(now, limit));
     return now >= limit && now - this.from >= this.gatherMs;
+  }
+}
+
+/**
+ * The schedule of a partition's node, whose only time is the cut. That time stays due after a seal, because a
+ * partition that is behind needs several epochs to reach the others.
+ */
+export class CutSchedule extends Schedule {
+  /**
+   * @param closedUntil the cut. Before it, a Byzantine bank and an honest one with a fast clock could make the others
+   * fall back to a requested run, which has no cut.
+   */
+  constructor(override readonly closedUntil: number) {
+    super(() => closedUntil, 0);
+  }
+
+  override due(now: number): number {
+    return now > this.closedUntil ? this.closedUntil : 0;
   }
 }

@@ -2,7 +2,7 @@
 
 import { MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
+import { CutSchedule, requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
 import { runBarrier } from '../../campaign/barrier/run.js';
 import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
@@ -441,6 +441,13 @@ const BARRIER: Attacks = {
     const bank = new Driver().hear([idle, idle, go()]);
     bank.at(bank.time + HOUR).tick();
     return violation(bank.emitted('stalled').length > 0, 'false alarm: one bank makes another unready');
+  },
+
+  'a Byzantine bank and a fast clock name different runs just before a cut'() {
+    const peers = [waiting(), waiting(requestedRun(NOON)), idle];
+    const bank = new Driver({ schedule: new CutSchedule(NOON) });
+    for (const time of [NOON - 400, NOON, NOON + 400]) bank.at(time).hear(peers);
+    return violation(bank.status.wish !== NOON, 'validity: the bank asks for a run without the cut');
   },
 
   'a status is lost'() {

@@ -626,4 +626,19 @@ export const barrier = [
     attack: 'banks that were cut off meet again',
     alarm: /^termination:/,
   },
+  {
+    name: 'run-joined-before-cut',
+    fault: 'lets a partition join other banks before its cut',
+    guarantee: 'one bank can prevent every seal over partitions',
+    edits: [
+      {
+        file: 'protocol/barrier/start-barrier.ts',
+        find: 'now.wall <= schedule.closedUntil',
+        replace: 'false',
+      },
+    ],
+    campaign: 'barrier',
+    attack: 'a Byzantine bank and a fast clock',
+    alarm: /^validity:/,
+  },
 ];
