@@ -116,6 +116,8 @@ export class Ledger {
    */
   unnamed = 0;
   readonly #tracked = new Map<string, TrackedBreak>();
+  /** The id of each tracked break, by the digest of its key and field. */
+  readonly #ids = new Map<string, string>();
   readonly #promises = new Map<string, PromiseStatement & PromiseVerdict>();
   readonly #read = new Set<string>();
   /** The folders of matching periods, and the digests by which statements name their seals. */
@@ -250,7 +252,11 @@ export class Ledger {
     header: Parameters<typeof trackBreaks>[2],
     breaks: readonly BreakObservation[],
   ): void {
-    const observed = breaks.map((each) => [this.#pseudonym(each.secret.identity), each] as const);
+    const observed = breaks.map((each) => {
+      const { identity } = each.secret;
+      if (!this.#ids.has(identity)) this.#ids.set(identity, this.#pseudonym(identity));
+      return [this.#ids.get(identity)!, each] as const;
+    });
     // Breaks in the oldest folder count as unchanged since epoch 0. A resolution is valid only while its
     // break is unchanged, so it would otherwise lapse when older folders are removed.
     trackBreaks(this.#tracked, manifest, header, observed, this.epoch < 0 ? 0 : header.epoch);

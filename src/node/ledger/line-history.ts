@@ -72,7 +72,11 @@ function compare(before: readonly string[], after: readonly string[]) {
 export class LineHistory {
   #last: ReadVersion | null = null;
 
-  constructor(private readonly folder: string) {}
+  /** @param mode the permissions of new files */
+  constructor(
+    private readonly folder: string,
+    private readonly mode = 0o640,
+  ) {}
 
   /**
    * Returns a version, or null if one of its files is missing.
@@ -117,6 +121,7 @@ export class LineHistory {
     replaceFile(
       this.#file(epoch),
       [...body, checksumOf(body)].map((line) => `${line}\n`),
+      { mode: this.mode },
     );
     return { changedIn: epoch, lines: ordered };
   }

@@ -7,6 +7,7 @@ import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { rowDigests } from '../../data/sketch/numbered-claims.js';
 import { BREAK_KINDS } from '../../matching/core/open-items.js';
@@ -17,8 +18,9 @@ import { URGENCY } from '../../report/model/break-order.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
 import { jsonText } from '../../report/text/formats.js';
+import { inputError } from '../../system/errors.js';
 import { parseJsonAs, readJsonAs } from './files.js';
-import type { LineHistory } from './line-history.js';
+import type { LineHistory, LineVersion } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'sightings.json';
@@ -95,17 +97,29 @@ export function lastChangeOf(folder: string): number | null {
 export const observationLines = ({ unnamed, breaks }: Observations): string[] =>
   [unnamed, ...breaks].map((each) => JSON.stringify(each));
 
+/** The observations in each version of the history. Epochs with unchanged breaks share them. */
+const parsedVersions = new WeakMap<LineVersion, Observations>();
+
 /**
  * Reads the observations of an epoch's folder, or returns null if the bank has none.
- * @throws `INPUT_UNREADABLE`
+ * @throws `INPUT_UNREADABLE`, also if the history lacks them, because the ledger would then hide open breaks
  */
 export function readObservations(folder: string, history: LineHistory): Observations | null {
   const stored = readObservationsFile(folder);
   if (!stored || 'breaks' in stored) return stored;
-  const items = history.read(stored.changedIn)?.lines.map((line) => parseJsonAs(lineShape, line, folder));
-  if (!items) return null;
-  const unnamed = items.find((item) => typeof item === 'number') ?? 0;
-  return { version: 1, unnamed, breaks: items.filter((item) => typeof item !== 'number') };
+  const version =
+    unlessRefused(() => history.read(stored.changedIn)) ??
+    inputError(
+      join(folder, OBSERVATIONS_FILE),
+      'its breaks in results/sightings are missing, damaged or unreadable; restore that folder, or delete this file to go on without them',
+    );
+  if (!parsedVersions.has(version)) {
+    const items = version.lines.map((line) => parseJsonAs(lineShape, line, folder));
+    const unnamed = items.find((item) => typeof item === 'number') ?? 0;
+    const breaks = items.filter((item) => typeof item !== 'number');
+    parsedVersions.set(version, { version: 1, unnamed, breaks });
+  }
+  return parsedVersions.get(version)!;
 }
 
 /** A break as observed in one epoch. */

@@ -72,8 +72,8 @@ export function judgePromise(
     const position = stored.seal.header.inputs.indexOf(stored.manifest.indexOf(statement.bank));
     if (position < 0) continue;
     const [verdict, why] = verdictByTable(statement, stored, position, suite);
-    if (verdict === 'kept' && isVacuous(statement, epochs, suite))
-      return { verdict: 'unproven', why: `epoch ${statement.epoch} shows nothing that it had to fix` };
+    const doubt = verdict === 'kept' ? doubtAboutBreak(statement, epochs, suite) : null;
+    if (doubt) return { verdict: 'unproven', why: doubt };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
   return last < statement.due
@@ -89,20 +89,23 @@ const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /**
- * Returns whether a promise was already fulfilled when it was made. A promise about an invented digest, which
- * belongs to no key, always is.
+ * Returns the reason to doubt that there was a break when a promise was made, or null. A promise about an invented
+ * digest, which belongs to no key, would otherwise always count as kept.
  */
-function isVacuous(
+function doubtAboutBreak(
   statement: PromiseStatement,
   epochs: ReadonlyMap<number, StoredEpoch>,
   suite: Suite,
-): boolean {
+): string | null {
   // An epoch whose breaks are unchanged has no draft, so the epoch of their last change stands for it.
   const folder = epochs.get(statement.epoch)?.findFolder();
-  const made = folder && epochs.get(lastChangeOf(folder) ?? statement.epoch);
-  if (!made) return false;
+  const epoch = (folder ? lastChangeOf(folder) : null) ?? statement.epoch;
+  const made = epochs.get(epoch);
+  if (!made || !existsSync(join(made.findFolder(), DRAFT_FILE)))
+    return `this bank has no draft.json of epoch ${epoch}; that of the promising bank will do`;
   const position = made.seal.header.inputs.indexOf(made.manifest.indexOf(statement.bank));
-  return position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
+  const isVacuous = position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
+  return isVacuous ? `epoch ${statement.epoch} shows nothing that it had to fix` : null;
 }
 
 /** Returns whether a promise in the ledger may be judged by an epoch's draft. An unreadable promise may be. */

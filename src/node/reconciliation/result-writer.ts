@@ -333,7 +333,16 @@ export class ResultWriter {
   #keepSeal(epoch: number): void {
     const { results } = this.config;
     const names = ['seal.json', OBSERVATIONS_FILE];
-    if (isDraftNeeded(this.config, epoch)) names.push(DRAFT_FILE);
+    const changeOf = (folder: string) => unlessRefused(() => lastChangeOf(folder));
+    const [, ...remaining] = epochFolders(results);
+    const next = remaining.find((folder) => changeOf(folder) !== null);
+    // A promise may still arrive for a remaining epoch, and needs the draft in which that epoch's breaks last changed.
+    const needsDraftOf = (each: number): boolean =>
+      (next !== undefined && changeOf(next) === each) || isDraftNeeded(this.config, each);
+    if (needsDraftOf(epoch)) names.push(DRAFT_FILE);
+    const changedIn = changeOf(epochFolder(results, epoch)) ?? epoch;
+    if (changedIn < epoch && !needsDraftOf(changedIn))
+      rmSync(join(epochFolder(sealsFolder(results), changedIn), DRAFT_FILE), { force: true });
     const files = new Map<string, FileContent>();
     for (const name of names) {
       const file = join(epochFolder(results, epoch), name);

@@ -17,6 +17,7 @@ import { openBaseStore, type StoredBases } from '../../host/storage/base-store.j
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
+import { SECRET_FILE } from '../../system/output.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
@@ -92,7 +93,7 @@ export class StoredResults {
     directory: string,
     firstEpoch: number,
   ) {
-    this.#history = new LineHistory(breaksFolder(directory));
+    this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
     this.#path = basesPath(storeFolder(directory, firstEpoch));
     this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }

@@ -1,7 +1,8 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { signStatement } from '../../../src/node/ledger/statements.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
 import { bankFiles } from '../../report/files/bank-files.js';
@@ -66,7 +67,8 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
   // The promise is due in an unchanged epoch, whose draft must then be written and outlive its folder.
   const ledger = await ledgerAt(world.at('d/node.json'));
   const { id } = ledger.breaks().find(({ key }) => key === '0')!;
-  ledger.promise(id, 3, (bytes) => suite.identity.sign(KEYS[3]!.secrets.identity, bytes));
+  const sign = (bytes: Uint8Array) => suite.identity.sign(KEYS[3]!.secrets.identity, bytes);
+  ledger.promise(id, 3, sign);
   for (const bank of 'ad') world.alter(`${bank}/node.json`, { keepResults: 1 });
   await open();
   await world.seal(3);
@@ -87,4 +89,19 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
     const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
     expect(served === [...files.get(name)!].join(''), name).toBe(true);
   }
+  expect(statSync(world.at('a/state/breaks/000000.jsonl')).mode & 0o077).toBe(0);
+
+  // A promise about an invented key arrives after the epoch in which the breaks last changed was pruned.
+  const ledgerOfA = () => ledgerAt(world.at('a/node.json'));
+  const invented = { ...ledger.statementHeader(), key: 'ab'.repeat(32), wrong: null, due: 5 };
+  (await ledgerOfA()).adopt(signStatement({ type: 'promise', ...invented }, sign));
+  await world.seal(5);
+  await world.closeAll();
+  const unproven = (why: string) => [{ verdict: 'unproven', why: expect.stringContaining(why) }];
+  expect((await ledgerOfA()).promises()).toMatchObject(unproven('nothing that it had to fix'));
+  rmSync(world.at('a/results/seals/000000/draft.json'));
+  expect((await ledgerOfA()).promises()).toMatchObject(unproven('no draft.json of epoch 0'));
+
+  rmSync(world.at('a/results/sightings'), { recursive: true });
+  await expect(ledgerOfA()).rejects.toThrow('restore that folder');
 }, 300_000);
