@@ -162,8 +162,8 @@ export class ResultWriter {
     const others = this.#isSwept
       ? []
       : [sealsFolder(results), observationsFolder(results), breaksFolder(directory)];
-    for (const folder of [results, directory, ...others].filter((each) =>
-      statSync(each, { throwIfNoEntry: false })?.isDirectory(),
+    for (const folder of [results, directory, ...others].filter(
+      (each) => existsSync(each) && statSync(each).isDirectory(),
     ))
       for (const name of readdirSync(folder))
         if (/^(\d+(\.\w+\.json|\.jsonl)?|records|barrier|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
@@ -176,7 +176,7 @@ export class ResultWriter {
    * @throws `OUTPUT_FAILED`
    */
   writeFolder(epoch: number, files: OutputFiles): void {
-    if (!this.#isSwept) this.#sweep();
+    if (!this.#isSwept) asOutput(this.config.results, () => this.#sweep());
     replaceDirectory(epochFolder(this.config.results, epoch), files, FOLDER_MODE);
   }
 
