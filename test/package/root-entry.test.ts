@@ -26,7 +26,7 @@ for (const file of files)
     if (kind === 'import-statement') (external ? packages : files).add(path);
 
 it('the root entry reaches no simulator', () => {
-  expect(Object.keys(metafile.inputs).filter((file) => file.startsWith('src/sim/'))).toEqual([]);
+  expect(Object.keys(metafile.inputs).filter((file) => file.includes('/sim/'))).toEqual([]);
 });
 
 it('the root entry loads only schemas and datasets, and the protocol when a function is called', () => {
