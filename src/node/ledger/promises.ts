@@ -101,7 +101,9 @@ function doubtAboutBreak(
   const folder = epochs.get(statement.epoch)?.findFolder();
   const epoch = (folder ? lastChangeOf(folder) : null) ?? statement.epoch;
   const made = epochs.get(epoch);
-  if (!made || !existsSync(join(made.findFolder(), DRAFT_FILE)))
+  // A bank that joined later, or skipped that epoch, can judge only by the epoch in which the promise is due.
+  if (!made) return null;
+  if (!existsSync(join(made.findFolder(), DRAFT_FILE)))
     return `this bank has no draft.json of epoch ${epoch}; that of the promising bank will do`;
   const position = made.seal.header.inputs.indexOf(made.manifest.indexOf(statement.bank));
   const isVacuous = position < 0 || verdictByTable(statement, made, position, suite)[0] === 'kept';
