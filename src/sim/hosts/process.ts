@@ -3,7 +3,7 @@
  * where a scenario says so.
  *
  * `BankNode` and `OprfNode` in this folder run the reconciliation protocol, and `SimulatedConsortium` takes a consortium of
- * them through its epochs. The processes of the other jobs are in `sim/replication`, `sim/decisions` and `sim/matching`.
+ * them through its epochs. The processes of the other jobs are in `replication/sim` and `matching/sim`.
  */
 
 import { DeterministicEnvironment } from '../../host/deterministic-environment.js';
