@@ -4,6 +4,7 @@
 // - no files, and no folders of a layer, import each other in a cycle;
 // - only the places that JOB_USERS lists import matching or replication;
 // - nothing that the browser-safe layers reach imports a module of Node.js;
+// - a node reaches files, clocks, timers and randomness only through the facilities of `system`;
 // - GPL packages are imported only by `zk`.
 //
 // `node tools/check-layers.mjs [FOLDER]` prints each problem and exits with 1 if there is any.
@@ -40,6 +41,18 @@ const JOB_USERS = {
 const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);
 /** The only browser-safe file that may look for the hash functions of Node.js. It must work without them. */
 const HOST_PROBE = 'crypto/hashes/node-crypto.ts';
+/** The code that also runs on simulated computers, and the adapters within it that do not. */
+const SIMULATED = /^(host|node|\w+\/node)\//;
+const ADAPTERS = [
+  'host/transport/',
+  'host/pkcs11/',
+  'host/storage/processes.ts',
+  'node/feeds/postgres/',
+  'node/operator/shell.ts',
+  'node/temporal/',
+];
+const PLATFORM_CALL =
+  /'node:(fs|timers)\b|\b(Date|performance)\.now\b|new Date\(\)|(?<!\.)\bset(Timeout|Interval|Immediate)\b|getRandomValues|\brandom\w+(?=.*'node:crypto')/;
 const GPL_PACKAGE = /^(snarkjs|circomlib|circomlibjs|circom2)(\/|$)/;
 const IMPORT = /^(?:import|export)( type)?\b[^;'"]*?(?:\bfrom )?'([^']+)';|\bimport\(\s*'([^']+)'/gm;
 
@@ -105,6 +118,14 @@ function* jobProblems(sources) {
     }
 }
 
+function* platformProblems(sources) {
+  for (const [name, { code }] of sources) {
+    if (!SIMULATED.test(name) || ADAPTERS.some((place) => name.startsWith(place))) continue;
+    const [call] = PLATFORM_CALL.exec(code) ?? [];
+    if (call) yield `${name}: uses ${call.replace("'", '')}, which a simulated computer cannot replace`;
+  }
+}
+
 function* browserProblems(sources) {
   const reached = new Set([...sources.keys()].filter((name) => BROWSER_SAFE.has(layerOf(name))));
   for (const name of reached) {
@@ -141,6 +162,7 @@ const sources = readSources(resolve(process.argv[2] ?? join(import.meta.dirname,
 const problems = new Set([
   ...layerProblems(sources),
   ...browserProblems(sources),
+  ...platformProblems(sources),
   ...jobProblems(sources),
   ...cycles(sources, (file) => file),
   ...cycles(sources, folderOf),

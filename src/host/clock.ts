@@ -1,24 +1,13 @@
+import { startTimer } from '../system/time.js';
+
 /** A source of timers on a monotonic clock. The clocks of different banks need not agree. */
 export interface Clock {
   /** Calls `callback` once after the delay. Returns a function that cancels the timer. */
   after(milliseconds: number, callback: () => void): () => void;
 }
 
-/** The longest delay that `setTimeout` accepts. With a longer one it fires at once. */
-const MAX_TIMEOUT = 2 ** 31 - 1;
-
-/** The timers of Node.js. They keep the process alive until the node is closed. */
-export const nodeClock: Clock = {
-  after(milliseconds, callback) {
-    let timer: NodeJS.Timeout;
-    const wait = (left: number): void => {
-      if (left > MAX_TIMEOUT) timer = setTimeout(() => wait(left - MAX_TIMEOUT), MAX_TIMEOUT);
-      else timer = setTimeout(callback, left);
-    };
-    wait(milliseconds);
-    return () => clearTimeout(timer);
-  },
-};
+/** The timers of the node's computer. They keep the process alive until the node is closed. */
+export const nodeClock: Clock = { after: startTimer };
 
 /** A set of named timers, as the protocol's state machines request them. */
 export class Timers {

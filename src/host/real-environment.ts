@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers';
+import { defer } from '../system/time.js';
 import { type Clock, nodeClock, Timers } from './clock.js';
 import type { Environment } from './host.js';
 
@@ -8,7 +8,7 @@ export function realEnvironment(send: Environment['send'], clock: Clock = nodeCl
     timers: new Timers(clock),
     send,
     // The inputs of one turn of the event loop share a batch, and links and timers get a turn between batches.
-    defer: (turn) => void setImmediate(turn),
+    defer,
     // A view of a larger buffer would keep the transport's whole read buffer alive.
     retain: (bytes) => (bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)),
   };

@@ -1,6 +1,6 @@
 // Describes the input files of a run: which bank each file belongs to, its dialect, and the rows that are
 // selected.
-import { existsSync } from 'node:fs';
+
 import { basename } from 'node:path';
 import { utf8 } from '../crypto/encoding/bytes.js';
 import { isConcordatError, unlessRefused } from '../crypto/encoding/error.js';
@@ -8,6 +8,7 @@ import type { Dataset } from '../data/records/dataset.js';
 import { MAX_NAME_BYTES } from '../data/schema/field.js';
 import type { Schema } from '../data/schema/schema.js';
 import { inputError, usageError } from '../system/errors.js';
+import { existsSync } from '../system/files.js';
 import { readJson } from '../system/input.js';
 import {
   type Dialect,

@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync } from '../system/files.js';
 import { sourceError, sourceFailed } from './source-error.js';
 
 /**

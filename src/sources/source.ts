@@ -1,4 +1,5 @@
 import type { Schema } from '../data/schema/schema.js';
+import { nextTurn } from '../system/time.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
 import type { SourceRow, TableInfo } from './source-row.js';
 import { type ReadTable, TableLoader } from './table/table-loader.js';
@@ -125,7 +126,7 @@ export async function* inBatches(rows: Iterable<SourceRow>): AsyncGenerator<Sour
     if (batch.push(row) < BATCH_ROWS) continue;
     yield batch;
     batch = [];
-    await new Promise(setImmediate);
+    await nextTurn();
   }
   if (batch.length > 0) yield batch;
 }

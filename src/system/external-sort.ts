@@ -1,9 +1,10 @@
 // Sorts more texts than fit in memory, by an external merge sort (Knuth, The Art of Computer Programming, §5.4).
 // Texts stay in buffers throughout, because a string for each would take longer to collect than to sort.
-import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
+
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { asOutput, outputError } from './errors.js';
+import { closeSync, openSync, readSync, rmSync, writeFileSync } from './files.js';
 import { SECRET_FILE, temporaryBeside } from './output.js';
 
 /** The number of bytes that are sorted in memory at a time. */

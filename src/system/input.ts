@@ -1,4 +1,6 @@
 // Reads input files, with a bound on their size and errors that name the file.
+
+import { inputError, systemReason } from './errors.js';
 import {
   accessSync,
   closeSync,
@@ -8,8 +10,7 @@ import {
   readFileSync,
   readSync,
   statSync,
-} from 'node:fs';
-import { inputError, systemReason } from './errors.js';
+} from './files.js';
 import { findSyntaxError } from './json-position.js';
 
 /** The default size limit of an input file: 256 MiB, the same as for a table that is read into memory. */

@@ -1,7 +1,10 @@
 // Writes files and directories atomically and durably: the content is written and synced under a temporary
 // name, which is then renamed or linked into place, and the parent directory is synced. The `expect…`
 // functions reject a bad path before a long run.
-import { randomBytes } from 'node:crypto';
+
+import fs from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { asOutput, outputError, systemReason } from './errors.js';
 import {
   accessSync,
   closeSync,
@@ -16,9 +19,8 @@ import {
   rmSync,
   statSync,
   writeSync,
-} from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { asOutput, outputError, systemReason } from './errors.js';
+} from './files.js';
+import { randomBytes } from './random.js';
 import { deferSignals } from './signals.js';
 
 /** The content of a file: a string, or pieces of text or bytes that are written one after another. */
@@ -76,9 +78,10 @@ export function expectNew(path: string): void {
  */
 export function expectNoInput(path: string, names: readonly string[], inputs: readonly string[]): void {
   const existing = names.map((name) => resolve(path, name)).filter((file) => existsSync(file));
-  const written = new Set(existing.map((file) => realpathSync.native(file)));
+  // Only the native function gives a name's true case on a file system that ignores case.
+  const written = new Set(existing.map((file) => fs.realpathSync.native(file)));
   for (const input of inputs)
-    if (existsSync(input) && written.has(realpathSync.native(input)))
+    if (existsSync(input) && written.has(fs.realpathSync.native(input)))
       outputError(input, 'it is an input and would be overwritten; choose another --out');
 }
 

@@ -6,7 +6,6 @@
  * process that finds damage marks the store, and the next one to open it for writing starts an empty one.
  */
 
-import { closeSync, existsSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -15,6 +14,7 @@ import type { BaseStore } from '../../data/base/base.js';
 import { PagedBaseStore } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { closeSync, existsSync, openSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { systemCode, throwLogError } from './log-error.js';
 import { type Database, inTransaction, isDamage, loadSqlite, plainBytes } from './sqlite.js';
 

@@ -1,7 +1,6 @@
-import { constants } from 'node:fs';
-import * as fs from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { asyncFiles, constants } from '../../system/files.js';
 import { openBaseStore, type StoredBases } from './base-store.js';
 
 /** A file that is open for reading and writing. */
@@ -58,10 +57,10 @@ export interface FileSystem {
  */
 const FOREIGN_DIRECTORY_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
-/** The real file system. */
+/** The file system of the node's computer. */
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
-    const made = await fs.mkdir(path, { recursive: true, mode: 0o700 });
+    const made = await asyncFiles().mkdir(path, { recursive: true, mode: 0o700 });
     const top = made === undefined ? null : dirname(resolve(made));
     let isMade = top !== null;
     for (let level = dirname(resolve(path)); ; level = dirname(level)) {
@@ -75,7 +74,7 @@ export const nodeFileSystem: FileSystem = {
   async open(path, mode) {
     const flags =
       mode === 'existing' ? constants.O_RDWR : constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC;
-    const file = await fs.open(path, flags, 0o600);
+    const file = await asyncFiles().open(path, flags, 0o600);
     return {
       size: async () => (await file.stat()).size,
       read: async (into, position) => {
@@ -94,21 +93,23 @@ export const nodeFileSystem: FileSystem = {
     };
   },
   exists: (path) =>
-    fs.access(path).then(
-      () => true,
-      (error: NodeJS.ErrnoException) => {
-        if (error.code === 'ENOENT') return false;
-        throw error;
-      },
-    ),
+    asyncFiles()
+      .access(path)
+      .then(
+        () => true,
+        (error: NodeJS.ErrnoException) => {
+          if (error.code === 'ENOENT') return false;
+          throw error;
+        },
+      ),
   openBases: (path, format) => openBaseStore(path, format),
-  rename: (from, to) => fs.rename(from, to),
-  link: (from, to) => fs.link(from, to),
-  remove: (path) => fs.unlink(path),
+  rename: (from, to) => asyncFiles().rename(from, to),
+  link: (from, to) => asyncFiles().link(from, to),
+  remove: (path) => asyncFiles().unlink(path),
   async syncDirectory(path) {
     // Windows cannot sync a directory; its file system journal makes names durable.
     if (process.platform === 'win32') return;
-    const directory = await fs.open(path, constants.O_RDONLY);
+    const directory = await asyncFiles().open(path, constants.O_RDONLY);
     try {
       await directory.sync();
     } finally {

@@ -1,5 +1,6 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { randomBytes } from '../../system/random.js';
 import type { FileSystem } from './file-system.js';
 import { fileOperation, systemCode, throwLogError } from './log-error.js';
 import { nodeProcesses, type Processes, type ProcessIdentity } from './processes.js';
@@ -32,7 +33,7 @@ export class FileLock {
   static async acquire(
     fs: FileSystem,
     path: string,
-    processes: Processes = nodeProcesses,
+    processes: Processes = nodeProcesses(),
   ): Promise<FileLock> {
     const nonce = randomBytes(16).toString('hex');
     const own = `${path}.${processes.self.pid}.${nonce}`;
@@ -59,7 +60,7 @@ export class FileLock {
    */
   static async expectFree(fs: FileSystem, path: string): Promise<void> {
     const owner = ownerOf((await read(fs, path)) ?? '');
-    if (owner && nodeProcesses.isRunning(owner)) locked(path, `process ${owner.pid} on ${owner.host}`);
+    if (owner && nodeProcesses().isRunning(owner)) locked(path, `process ${owner.pid} on ${owner.host}`);
   }
 
   /** Releases the lock, unless it was removed meanwhile and may now belong to another process. */

@@ -1,5 +1,6 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { facility } from '../../system/platform.js';
 import { systemCode } from './log-error.js';
 
 /** Identifies a process uniquely, across machines and over time. */
@@ -98,16 +99,18 @@ export function processesOf(system: OperatingSystem): Processes {
 
 const bootOf = (started: string): string => started.split('/')[0]!;
 
-/** The processes of this machine. */
-export const nodeProcesses: Processes = processesOf({
-  platform: process.platform,
-  host: hostname(),
-  pid: process.pid,
-  flockFd: process.env.CONCORDAT_FLOCK_FD,
-  read: (path) => orEmpty(() => readFileSync(path, 'utf8').trim()),
-  link: (path) => orEmpty(() => readlinkSync(path)),
-  probe: (pid) => process.kill(pid, 0),
-});
+/** The processes of the node's computer. */
+export const nodeProcesses = facility(
+  processesOf({
+    platform: process.platform,
+    host: hostname(),
+    pid: process.pid,
+    flockFd: process.env.CONCORDAT_FLOCK_FD,
+    read: (path) => orEmpty(() => readFileSync(path, 'utf8').trim()),
+    link: (path) => orEmpty(() => readlinkSync(path)),
+    probe: (pid) => process.kill(pid, 0),
+  }),
+);
 
 function orEmpty(read: () => string): string {
   try {

@@ -4,9 +4,10 @@
 
 import { createRequire } from 'node:module';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { facility } from '../../system/platform.js';
 
 /** The part of `node:sqlite` that the stores use. */
-interface Sqlite {
+export interface Sqlite {
   readonly DatabaseSync: new (path: string, options: { readonly readOnly: boolean }) => Database;
 }
 
@@ -39,7 +40,11 @@ const SQLITE_NOTADB = 26;
  * Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to Node.js 20.
  * @throws `SQLITE_PACKAGE_MISSING`
  */
-export function loadSqlite(): Sqlite {
+export const loadSqlite = (): Sqlite => sqliteLoader()();
+
+export const sqliteLoader = facility(loadRealSqlite);
+
+function loadRealSqlite(): Sqlite {
   try {
     return createRequire(import.meta.url)('@photostructure/sqlite') as Sqlite;
   } catch (cause) {

@@ -13,6 +13,7 @@ import { naturalNumber } from '../../node/ledger/observations.js';
 import { periodLedgerFiles } from '../../node/ledger/period-breaks.js';
 import { jsonText } from '../../report/text/formats.js';
 import type { OutputFiles } from '../../system/output.js';
+import { wallTime } from '../../system/time.js';
 import type { OpenItems } from '../core/open-items.js';
 import { periodSealDocument } from '../core/period/seal.js';
 import type { PeriodEnd } from '../core/period/types.js';
@@ -76,7 +77,7 @@ export function applyPeriod(
     matches.matches.map((match) => (match.kind === 'with-differences' ? 0 : match[side].length)),
   );
   const breaks = items.breaks(members);
-  const now = new Date();
+  const now = new Date(wallTime());
   const summary: PeriodSummary = {
     version: 1,
     consortiumId: toHex(manifest.consortiumId),

@@ -1,6 +1,5 @@
 /** Reads the periods in a bank's results folder for the embedding program, and issues receipts from them. */
 
-import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
@@ -8,6 +7,7 @@ import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { bankError } from '../../node/service/bank-error.js';
 import type { NodeSetup } from '../../node/service/job.js';
 import { asInput, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { checkPeriodSeal, periodSealDocument } from '../core/period/seal.js';
 import {

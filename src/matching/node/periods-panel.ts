@@ -1,6 +1,5 @@
 /** The sections of the operator page, and the metrics, that show the periods of bilateral matching. */
 
-import { existsSync } from 'node:fs';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { badge, fileButton, type PageRow, remark, table, time } from '../../node/operator/components.js';
@@ -17,6 +16,7 @@ import { EPOCHS_PER_PAGE, pager, peersSection, tile } from '../../node/operator/
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
+import { existsSync } from '../../system/files.js';
 import type { MatchingStatus } from '../core/period/types.js';
 import { type PeriodSummary, readPeriodSummary } from './period-folder.js';
 

@@ -11,8 +11,6 @@
  * 5. Only then is the bank told, and drops the period. Until then it reports the end again after each restart.
  */
 
-import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type Channel, encodeFrame } from '../../host/transport/channels.js';
@@ -26,6 +24,8 @@ import { errorFields } from '../../node/service/logger.js';
 import { nextAttemptAt } from '../../node/service/schedule.js';
 import type { ReplicaHost } from '../../replication/node/replica-host.js';
 import { inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { monotonicTime, sleep, wallTime } from '../../system/time.js';
 import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
 import type { MatchingOutput, MatchingStatus, PeriodEnd } from '../core/period/types.js';
 import type { PairInput } from '../core/types.js';
@@ -164,7 +164,7 @@ export class NodePeriods {
 
   /** Whether other banks rely on this one, so that it should not stop yet. */
   get isNeeded(): boolean {
-    return !['idle', 'waiting'].includes(this.status.phase) || performance.now() < this.#neededUntil;
+    return !['idle', 'waiting'].includes(this.status.phase) || monotonicTime() < this.#neededUntil;
   }
 
   /** The reason why this bank may have to sit out, or null. */
@@ -227,12 +227,12 @@ export class NodePeriods {
       this.last = summary;
     }
     // A bank that sat out or was away must not ask for another period because of a time that the others have served.
-    if (header.read?.period !== period) this.#markServed(Date.now());
+    if (header.read?.period !== period) this.#markServed(wallTime());
     results.progress.published = period + 1;
     results.save();
     this.hasServed ||= this.#begun === period;
     this.#ended = null;
-    this.#neededUntil = performance.now() + LINGER * this.#manifest.parameters.delta;
+    this.#neededUntil = monotonicTime() + LINGER * this.#manifest.parameters.delta;
     this.#host.add({ type: 'stored', period });
     log.write('info', 'results written', {
       period,
@@ -252,7 +252,7 @@ export class NodePeriods {
   /** Records that the scheduled times up to `time` call for no further period. */
   #markServed(time: number): void {
     const { progress } = this.options.dependencies.results;
-    progress.since = Math.min(time, Date.now());
+    progress.since = Math.min(time, wallTime());
     progress.served = time;
   }
 
@@ -264,12 +264,12 @@ export class NodePeriods {
     const followed = config.epochs.follow.flatMap(
       (bank) => requests.of(this.#manifest.indexOf(bank), period) ?? [],
     );
-    const due = schedule.due(Date.now(), results.progress.served);
+    const due = schedule.due(wallTime(), results.progress.served);
     if (!known && due === 0 && followed.length === 0 && !isRequested(period)) return;
     const request = { period, scheduled: Math.max(due, known?.scheduled ?? 0) };
-    if (request.scheduled === known?.scheduled && performance.now() < this.#repeatAt) return;
+    if (request.scheduled === known?.scheduled && monotonicTime() < this.#repeatAt) return;
     requests.set(this.#index, request);
-    this.#repeatAt = performance.now() + this.#manifest.parameters.delta;
+    this.#repeatAt = monotonicTime() + this.#manifest.parameters.delta;
     const frame = encodeFrame('period-requests', encodeRequest(request));
     for (const bank of this.options.linked()) this.options.send(bank, frame);
   }
@@ -282,13 +282,13 @@ export class NodePeriods {
   async #begin(period: number, scheduled: number, signal: AbortSignal): Promise<void> {
     const { config, log, records, report, results } = this.options.dependencies;
     // A bank whose clock is slow must not ask again when its own clock reaches the scheduled time.
-    const latest = Date.now() + MAX_AHEAD * this.#manifest.parameters.delta;
-    const served = Math.max(Date.now(), Math.min(scheduled, latest));
+    const latest = wallTime() + MAX_AHEAD * this.#manifest.parameters.delta;
+    const served = Math.max(wallTime(), Math.min(scheduled, latest));
     const due = this.#requests.of(this.#index, period)?.scheduled || served;
-    const giveUpAt = performance.now() + (config.epochs.gatherMs ?? 2 * this.#manifest.parameters.delta);
+    const giveUpAt = monotonicTime() + (config.epochs.gatherMs ?? 2 * this.#manifest.parameters.delta);
     let pairs: ReadonlyMap<string, PairInput> | null = null;
     while (!pairs) {
-      const start = performance.now();
+      const start = monotonicTime();
       let read: PeriodRows | undefined;
       try {
         read = await this.#read(period, due, signal);
@@ -308,7 +308,7 @@ export class NodePeriods {
         this.#unreadable = code;
         const retryAt = nextAttemptAt(start);
         if (retryAt > giveUpAt) break;
-        await sleep(retryAt - performance.now(), null, { signal }).catch(() => {});
+        await sleep(retryAt - monotonicTime(), signal);
       }
     }
     if (!pairs)

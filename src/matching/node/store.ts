@@ -8,16 +8,6 @@
  * | `closed-N` | The ids that one period closed, with 16 bytes of a hash for each. They are kept for ever, and read for each export. |
  */
 
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-  rmSync,
-} from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -27,6 +17,16 @@ import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { MAX_FRAME } from '../../host/storage/frames.js';
 import { LogFile } from '../../host/storage/log-file.js';
 import { asOutput, inputError } from '../../system/errors.js';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+} from '../../system/files.js';
 import { replaceFile } from '../../system/output.js';
 import { exactJson, OpenItems, parseExactJson } from '../core/open-items.js';
 import type { PeriodRows } from './book-reader.js';

@@ -1,6 +1,5 @@
 /** Reads a bank's results folder for the embedding program: whole epochs as objects, and receipts. */
 
-import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
@@ -19,6 +18,7 @@ import { reconciledCsv, TABLE_FILE } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, epochFolders } from '../ledger/files.js';
 import { typedDifferences } from '../reconciliation/differences.js';

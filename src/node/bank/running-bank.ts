@@ -5,7 +5,6 @@
  */
 
 import { EventEmitter, once } from 'node:events';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -20,6 +19,8 @@ import { ReplicationJob } from '../../replication/node/job.js';
 import type { ReplicationAccess } from '../../replication/node/replication-api.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';
+import { mkdirSync } from '../../system/files.js';
+import { monotonicTime } from '../../system/time.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import { inspectNode } from '../jobs/inspect.js';
 import { readToken } from '../operator/access.js';
@@ -214,9 +215,9 @@ export class RunningBank implements BankHandle {
     expectEpoch('epoch', epoch, 0);
     signal?.throwIfAborted();
     const keyTexts = this.#results.keyTexts(epoch, key);
-    const giveUpAt = performance.now() + MAX_SIGNATURE_WAIT_MS;
+    const giveUpAt = monotonicTime() + MAX_SIGNATURE_WAIT_MS;
     // The signatures of the root arrive after the seal.
-    while (!this.#end && performance.now() < giveUpAt && !this.#results.isSigned(epoch))
+    while (!this.#end && monotonicTime() < giveUpAt && !this.#results.isSigned(epoch))
       await this.#change(signal);
     try {
       return this.#results.receipt(epoch, keyTexts, { absence });

@@ -1,7 +1,8 @@
-import { createCipheriv, randomBytes } from 'node:crypto';
-import fs from 'node:fs';
+import { createCipheriv } from 'node:crypto';
 import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../../host/storage/log-error.js';
+import { closerOf, closeSync, openSync, readSync, rmSync, writeSync } from '../../system/files.js';
+import { randomBytes } from '../../system/random.js';
 
 /**
  * A disk failure, or corruption, in the file that holds a dataset. It is deliberately not a `ConcordatError`,
@@ -33,7 +34,13 @@ function onDisk<T>(path: string, action: () => T): T {
 
 const TAG = 16;
 /** Closes the file of a dataset that was garbage-collected, because datasets have no `close`. */
-const unreachable = new FinalizationRegistry<number>((descriptor) => fs.close(descriptor, () => {}));
+const unreachable = new FinalizationRegistry<() => void>((close) => {
+  try {
+    close();
+  } catch {
+    // The file is unlinked, so nothing is lost.
+  }
+});
 
 /**
  * Stores pages in memory up to a limit, and above it in a file that only its owner can read. The file is unlinked
@@ -82,13 +89,13 @@ export class PageFile implements Pages {
     const descriptor = this.#descriptor;
     this.#descriptor = null;
     unreachable.unregister(this);
-    if (descriptor !== null) onDisk(this.path, () => fs.closeSync(descriptor));
+    if (descriptor !== null) onDisk(this.path, () => closeSync(descriptor));
   }
 
   #spill(): void {
-    this.#descriptor = fs.openSync(this.path, 'wx+', 0o600);
-    unreachable.register(this, this.#descriptor, this);
-    fs.rmSync(this.path, { force: true });
+    this.#descriptor = openSync(this.path, 'wx+', 0o600);
+    unreachable.register(this, closerOf(this.#descriptor), this);
+    rmSync(this.path, { force: true });
     for (const [page, bytes] of this.#memory!.entries()) this.#put(page, bytes);
   }
 
@@ -98,13 +105,13 @@ export class PageFile implements Pages {
   }
 
   #write(bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) done += fs.writeSync(this.#descriptor!, bytes, done);
+    for (let done = 0; done < bytes.length; ) done += writeSync(this.#descriptor!, bytes, done);
   }
 
   #get(position: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafeSlow(length);
     for (let done = 0; done < length; ) {
-      const got = fs.readSync(this.#descriptor!, bytes, done, length - done, position + done);
+      const got = readSync(this.#descriptor!, bytes, done, length - done, position + done);
       if (got === 0) throw new StorageFault(this.path, 'damaged');
       done += got;
     }

@@ -1,6 +1,5 @@
 /** Reads a source or a program's rows into a dataset of any size. Above a limit, it spills to scratch files. */
 
-import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -15,6 +14,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import type { Source } from '../../sources/source.js';
 import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js';
+import { randomBytes } from '../../system/random.js';
 import { PageFile, StorageFault } from './page-file.js';
 
 /** The place and the limit for data that does not fit in memory. */

@@ -1,4 +1,3 @@
-import { existsSync, statSync } from 'node:fs';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { DigestCache } from '../../data/paged/digest-cache.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -10,6 +9,7 @@ import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
 import type { ReadTable, TableFindings } from '../../sources/table/table-loader.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
+import { existsSync, statSync } from '../../system/files.js';
 import { sizeOfInput } from '../../system/input.js';
 import { readDataset, type ScratchOptions } from './read-dataset.js';
 

@@ -3,7 +3,6 @@
  * folder gives it its store, its callers and its slow work: results, proofs and reads of history.
  */
 
-import { randomBytes } from 'node:crypto';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
@@ -25,6 +24,7 @@ import { Bank } from '../../protocol/bank.js';
 import type { Evidence } from '../../protocol/evidence/format.js';
 import type { Effects, Input, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
+import { randomBytes } from '../../system/random.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
 import { asClaims } from '../storage/claims-segments.js';

@@ -1,5 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
 import { verificationKeyOf } from '../../consortium/manifest/proof-terms.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -8,6 +6,8 @@ import type { Claim } from '../../crypto/proofs/groth16.js';
 import { findFalseClaim } from '../../protocol/statistics/proof-check.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
+import { randomBytes } from '../../system/random.js';
+import { nextTurn } from '../../system/time.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 
@@ -66,7 +66,7 @@ export class ProofRunner {
   async #answer(request: ProofRequest): Promise<ProofAnswer | null> {
     const { job } = request;
     const generation = this.#generation;
-    const isWanted = () => setImmediate().then(() => !this.#closed && generation === this.#generation);
+    const isWanted = () => nextTurn().then(() => !this.#closed && generation === this.#generation);
     if (request.type === 'verify') {
       for (let at = 0; at < request.claims.length; at += CLAIMS_PER_BATCH) {
         if (!(await isWanted())) return null;

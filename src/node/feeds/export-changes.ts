@@ -1,6 +1,5 @@
 /** Turns the rows that differ between two exports into changes of records, if that equals reading the export whole. */
 
-import { statSync } from 'node:fs';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { RecordChange } from '../../data/base/claims.js';
@@ -9,6 +8,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { readCsv } from '../../sources/readers/csv/read-csv.js';
 import type { ReadTable } from '../../sources/table/table-loader.js';
+import { statSync } from '../../system/files.js';
 import { StorageFault } from '../datasets/page-file.js';
 import type { ExportCopy } from './export-copy.js';
 

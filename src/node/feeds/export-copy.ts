@@ -7,11 +7,11 @@
 
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { decodeTable } from '../../sources/encodings/decode-text.js';
 import { isSingleByte } from '../../sources/encodings/encodings.js';
 import { SourceFile } from '../../sources/source-file.js';
+import { nextTurn } from '../../system/time.js';
 import type { PageFile } from '../datasets/page-file.js';
 import { type ScratchOptions, scratchPages } from '../datasets/read-dataset.js';
 

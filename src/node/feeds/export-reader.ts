@@ -1,6 +1,5 @@
 /** Reads a bank's export in every epoch. Of a CSV file, it parses only the rows that changed since the last read. */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, changeClaims, claimsInSteps, heldRecord, rebase } from '../../data/base/claims.js';
@@ -8,6 +7,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { csvPathOf } from '../../sources/open.js';
+import { nextTurn } from '../../system/time.js';
 import type { ScratchOptions } from '../datasets/read-dataset.js';
 import { type ExportSettings, locateExport, readLocated, type WholeRecords } from '../service/data-source.js';
 import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';

@@ -5,7 +5,6 @@
  */
 
 import { createHash, type Hash, hash } from 'node:crypto';
-import { lstatSync, mkdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
@@ -24,6 +23,7 @@ import { csvPathOf } from '../../sources/open.js';
 import { SourceFile } from '../../sources/source-file.js';
 import { exclusionNotices } from '../../sources/table/row-filter.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
+import { lstatSync, mkdirSync } from '../../system/files.js';
 import { SECRET_FILE, writeAtomically } from '../../system/output.js';
 import { StorageFault } from '../datasets/page-file.js';
 import { type DatasetStorageError, scratchPages } from '../datasets/read-dataset.js';

@@ -1,7 +1,6 @@
 /** A bank's table as a feed keeps it up to date. `feed.ts` explains why a whole read and a feed fit together. */
 
 import { EventEmitter, once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Base } from '../../data/base/base.js';
 import {
@@ -15,6 +14,7 @@ import { rangeOf } from '../../data/schema/key-range.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { counted } from '../../report/text/numbers.js';
+import { sleep, startTimer, wallTime } from '../../system/time.js';
 import { type BankError, bankError } from '../service/bank-error.js';
 import type { Feed, FeedChange, FeedStatus } from './feed.js';
 
@@ -76,7 +76,7 @@ export class FedTable {
   #overdue: number | null = null;
   #hasFailed = false;
   #drifts = 0;
-  #checkTimer: NodeJS.Timeout | undefined;
+  #cancelCheck = (): void => {};
   /** Emits `change` whenever something may have happened that a read waits for. */
   readonly #events = new EventEmitter();
   readonly #closing = new AbortController();
@@ -172,7 +172,7 @@ export class FedTable {
       this.#reset();
       const reason = cause instanceof Error ? cause.message : String(cause);
       this.#report({ code: 'FEED_FAILED' }, `the feed has failed: ${reason}`, { cause });
-      await sleep(delay, undefined, { signal }).catch(() => {});
+      await sleep(delay, signal);
     }
   }
 
@@ -193,7 +193,7 @@ export class FedTable {
       );
     }
     // A watermark in the future would let a feed that dies look quiet until then.
-    this.#watermark = Math.max(this.#watermark ?? 0, Math.min(watermark, Date.now()));
+    this.#watermark = Math.max(this.#watermark ?? 0, Math.min(watermark, wallTime()));
     this.#hasFailed = false;
     if (this.#overdue !== null && this.#watermark >= this.#overdue) this.#overdue = null;
     this.#events.emit('change');
@@ -201,7 +201,7 @@ export class FedTable {
 
   /** Forgets the table. The next whole read sees every change that is dropped here. */
   #reset(): void {
-    clearTimeout(this.#checkTimer);
+    this.#cancelCheck();
     this.#wholeRead?.controller.abort(new DOMException('the records are not needed any more', 'AbortError'));
     this.#wholeRead = null;
     this.#claims = null;
@@ -219,7 +219,7 @@ export class FedTable {
   }
 
   #watermarkForRequest(run: number): number {
-    const now = Date.now();
+    const now = wallTime();
     if (this.feed.requestWatermark) return now;
     return Math.min(run > 1 ? run - (run % 1000) : now, now - REQUEST_SLACK_MS);
   }
@@ -231,18 +231,18 @@ export class FedTable {
   /** Waits until the watermark has reached a time, and reports the feed if that takes too long. */
   async #awaitWatermark(time: number, signal: AbortSignal): Promise<void> {
     if (this.#hasReached(time)) return;
-    const timer = setTimeout(() => {
+    const cancel = startTimer(this.options.lateAfterMs, () => {
       this.#overdue = time;
       const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
       const needed = new Date(time).toJSON();
       const reason = `the feed is late: the run needs the watermark ${needed}, and it has ${watermark ?? 'none'}`;
       this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
-    }, this.options.lateAfterMs);
+    });
     try {
       this.feed.requestWatermark?.();
       while (!this.#hasReached(time)) await this.#change(signal);
     } finally {
-      clearTimeout(timer);
+      cancel();
     }
   }
 
@@ -250,12 +250,12 @@ export class FedTable {
     const read: WholeRead = { controller: new AbortController(), changes: [...this.#pending], waiting: 0 };
     const end = (doubt: { readonly error: unknown } | null): void => {
       if (this.#wholeRead !== read) return;
-      clearTimeout(this.#checkTimer);
+      this.#cancelCheck();
       if (doubt) read.controller.abort();
       this.#wholeRead = null;
       this.#doubt = doubt;
       this.#setPending(this.#pending);
-      this.#checkTimer = setTimeout(() => this.#startWholeRead(), this.options.checkEveryMs).unref();
+      this.#cancelCheck = startTimer(this.options.checkEveryMs, () => this.#startWholeRead());
       // A run that waits throws the error, and its caller reports it.
       if (doubt && read.waiting === 0) this.options.report(doubt.error);
       this.#events.emit('change');
@@ -267,8 +267,8 @@ export class FedTable {
           'the feed could not be checked against its source in an hour',
         ),
       });
-    clearTimeout(this.#checkTimer);
-    this.#checkTimer = setTimeout(giveUp, MAX_READ_MS).unref();
+    this.#cancelCheck();
+    this.#cancelCheck = startTimer(MAX_READ_MS, giveUp);
     this.#wholeRead = read;
     this.#readAndCheck(read).then(
       () => end(null),
@@ -284,7 +284,7 @@ export class FedTable {
   async #readAndCheck({ controller: { signal }, changes }: WholeRead): Promise<void> {
     let source = await this.options.readWhole(signal);
     signal.throwIfAborted();
-    const readAt = Date.now();
+    const readAt = wallTime();
     let keys = 0;
     // The source may be ahead of the feed, so a difference counts only once the feed has caught up with the read.
     for (let hasAsked = false; this.#claims; hasAsked = true) {

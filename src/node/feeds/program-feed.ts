@@ -5,6 +5,7 @@ import { isRowObject, type KeyInput, type RowInput, readField } from '../../data
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { Value } from '../../data/schema/value.js';
 import { usageError } from '../../system/errors.js';
+import { wallTime } from '../../system/time.js';
 import type { Feed, FeedChange, FeedSink } from './feed.js';
 
 /**
@@ -62,7 +63,7 @@ export class ProgramFeed implements Feed {
       );
       for (const change of changes) add(change);
       this.#sink?.push(checked, time);
-      this.#watermark = Math.min(time, Date.now());
+      this.#watermark = Math.min(time, wallTime());
     } catch (error) {
       // The program may go on after the error, and the bank would then vote without the refused changes.
       this.#sink?.reset();

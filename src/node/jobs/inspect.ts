@@ -3,14 +3,15 @@
  * starts.
  */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectKeystore, type KeystoreTerminal } from '../../host/keys/keystore.js';
+import { existsSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
+import { facility } from '../../system/platform.js';
 import { expectProver } from '../epochs/proof-runner.js';
 import { readToken } from '../operator/access.js';
 import { hasJoinedEpoch } from '../reconciliation/connected-bank.js';
@@ -40,6 +41,9 @@ import {
 } from '../service/reconfiguration.js';
 import { expectCanSucceed, genesisConfiguration, kindOf, TABLE } from './registry.js';
 
+/** Loads the cryptographic backends of the node's computer. */
+export const suiteLoader = facility(async () => defaultSuite(await loadBls()));
+
 /**
  * Reads and checks a node's configuration and the files that it names, without writing, locking or connecting
  * anything. A problem suppresses only the checks that depend on it.
@@ -53,7 +57,7 @@ export async function inspectNode(
 ): Promise<{ setup: NodeSetup | null; problems: ConfigProblem[] }> {
   const checked = readConfig(source);
   const { bank, manifest, successors, keys, proofKeys } = checked.valid;
-  const suite = defaultSuite(await loadBls());
+  const suite = await suiteLoader()();
   await checkPaths(checked, source);
   const first = manifest
     ? await checked.check('manifest', () => genesisConfiguration(readManifestFile(manifest, suite)))

@@ -1,7 +1,7 @@
-import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { inputError, systemReason } from '../../system/errors.js';
+import { existsSync, readdirSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 
 /**

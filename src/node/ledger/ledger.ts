@@ -5,10 +5,8 @@
  * In bilateral matching, periods take the place of epochs: see `period-breaks.ts`.
  */
 
-import { createHash, createHmac, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync } from 'node:fs';
+import { createHash, createHmac } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import * as v from 'valibot';
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -24,8 +22,11 @@ import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
 import { compareKeyText } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { jsonText } from '../../report/text/formats.js';
+import { existsSync, mkdirSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { createFiles } from '../../system/output.js';
+import { randomBytes } from '../../system/random.js';
+import { nextTurn, wallTime } from '../../system/time.js';
 import type { BreakLedger, LedgerAudit, LedgerOptions, SignFunction } from './contract.js';
 import {
   epochFolder,
@@ -186,7 +187,7 @@ export class Ledger {
         throw error;
       }
       this.#read.add(path);
-      await setImmediate();
+      await nextTurn();
     }
   }
 
@@ -485,7 +486,7 @@ export class Ledger {
     return {
       consortium: toHex(this.manifest.consortiumId),
       bank: this.options.bank,
-      at: new Date().toISOString(),
+      at: new Date(wallTime()).toISOString(),
       epoch: this.epoch,
       root,
     };

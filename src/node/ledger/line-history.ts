@@ -6,10 +6,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { asOutput, inputError } from '../../system/errors.js';
+import { existsSync, mkdirSync, rmSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import { epochFolder, pathsIn } from './files.js';

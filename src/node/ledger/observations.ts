@@ -1,7 +1,6 @@
 /** Extracts the breaks of a sealed epoch for the ledger, and tracks them from one epoch to the next. */
 
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -19,6 +18,7 @@ import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
 import { jsonText } from '../../report/text/formats.js';
 import { inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { parseJsonAs, readJsonAs } from './files.js';
 import type { LineHistory, LineVersion } from './line-history.js';
 

@@ -1,6 +1,5 @@
 /** Decides from sealed conflict tables whether a bank kept its promise to fix a record. */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -23,6 +22,7 @@ import {
 } from '../../protocol/draft/draft.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import type { Seal } from '../../protocol/seal/seal.js';
+import { existsSync } from '../../system/files.js';
 import { folderWithSeal, parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { DRAFT_FILE, hex32, lastChangeOf, naturalNumber } from './observations.js';
 import { ledgerError, type PromiseStatement, promiseShape, signedShape } from './statements.js';

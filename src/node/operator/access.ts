@@ -3,11 +3,12 @@
  * against cross-site requests.
  */
 
-import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
-import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { asOutput, inputError } from '../../system/errors.js';
+import { existsSync, statSync, writeFileSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
+import { randomBytes } from '../../system/random.js';
 
 /** The lifetime of a download ticket. */
 export const TICKET_MS = 60_000;

@@ -3,6 +3,7 @@ import { evidenceName } from '../../protocol/evidence/format.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
 import { clipped } from '../../report/text/printable.js';
+import { monotonicTime, wallTime } from '../../system/time.js';
 
 /** A snapshot of a node's state, for its metrics, probes and page. */
 export interface NodeStatus {
@@ -88,7 +89,7 @@ export class Monitor {
   constructor(
     readonly bank: string,
     readonly status: () => NodeStatus,
-    readonly now: () => number = () => performance.now(),
+    readonly now: () => number = monotonicTime,
   ) {}
 
   /** The notices, newest first. */
@@ -116,7 +117,7 @@ export class Monitor {
   message(direction: 'sent' | 'received', bank: string, bytes: number): void {
     const traffic = this.traffic(bank);
     traffic[direction] += bytes;
-    if (direction === 'received') traffic.lastReceivedAt = new Date();
+    if (direction === 'received') traffic.lastReceivedAt = new Date(wallTime());
   }
 
   /**
@@ -131,7 +132,7 @@ export class Monitor {
   notice(level: OperatorNotice['level'], sentence: string): void {
     const text = clipped(sentence, 600);
     const before = this.#notices.find((each) => each.level === level && each.text === text);
-    const notice = { level, text, at: new Date(), count: (before?.count ?? 0) + 1 };
+    const notice = { level, text, at: new Date(wallTime()), count: (before?.count ?? 0) + 1 };
     let kept = 0;
     this.#notices = [notice, ...this.#notices].filter(
       (each) => each !== before && (each.level !== level || kept++ < MAX_NOTICES),

@@ -1,5 +1,3 @@
-import { createReadStream, existsSync } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import * as v from 'valibot';
@@ -7,6 +5,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
 import { parseCsv } from '../../sources/dialects/csv-parser.js';
 import { systemReason } from '../../system/errors.js';
+import { asyncFiles, createReadStream, existsSync } from '../../system/files.js';
 import { epochFolder } from '../ledger/files.js';
 
 /** The files that have rows, with their sensitive values. */
@@ -119,9 +118,9 @@ export class ResultReader {
    * @throws a system error
    */
   async epochs(): Promise<number[]> {
-    const names = await readdir(this.directory).catch((error) =>
-      error.code === 'ENOENT' ? [] : Promise.reject(error),
-    );
+    const names = await asyncFiles()
+      .readdir(this.directory)
+      .catch((error) => (error.code === 'ENOENT' ? [] : Promise.reject(error)));
     return names
       .filter((name) => /^(\d{6}|[1-9]\d{6,14})$/.test(name))
       .map(Number)
@@ -130,6 +129,7 @@ export class ResultReader {
 
   /** Reads the summary of an epoch. An unreadable folder is reported in the result. */
   async read(epoch: number): Promise<PastEpoch | UnreadableEpoch> {
+    const { readdir, readFile, stat } = asyncFiles();
     try {
       const file = this.path(epoch, 'seal.json');
       const [{ mtime: at, size }, names] = await Promise.all([stat(file), readdir(this.path(epoch))]);

@@ -19,6 +19,7 @@ import { FileLock } from '../../host/storage/lock.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { nodeProcesses } from '../../host/storage/processes.js';
 import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
+import { wallTime } from '../../system/time.js';
 import type { StoreOptions } from '../storage/store.js';
 import { OprfClientHost } from './client-host.js';
 import type { BankProgress, OprfHostContext } from './context.js';
@@ -97,7 +98,7 @@ export class OprfHost implements NodeOprf {
       fs,
       name: node.bank,
       party: { manifest, secrets, bank: self, identity: suite.identity },
-      now: () => Math.floor((options.now ?? Date.now)()),
+      now: () => Math.floor((options.now ?? wallTime)()),
       pool: new OprfJobPool(options.threads ?? availableParallelism()),
       createEnvironment: () => realEnvironment(send, clock),
       emit: (event) => options.onEvent?.(event),
@@ -120,7 +121,7 @@ export class OprfHost implements NodeOprf {
       options: { directory },
     } = this.#context;
     await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
-    this.#lock = await FileLock.acquire(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses);
+    this.#lock = await FileLock.acquire(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses());
     await this.#server.open(this.node.directory, this.bank);
     await this.#client.file.open();
   }

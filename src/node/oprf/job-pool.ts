@@ -1,9 +1,9 @@
-import { setImmediate } from 'node:timers/promises';
 import { RoundRobinQueue } from '../../consortium/machine/round-robin-queue.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
 import { builtProgram, Thread } from '../../system/thread.js';
+import { nextTurn } from '../../system/time.js';
 import { oprfHostError } from './types.js';
 
 interface JobReply {
@@ -69,6 +69,7 @@ export class OprfJobPool {
 
 async function runLocally(job: OprfJob): Promise<JobReply> {
   localGroup ??= loadRistretto();
-  const group = await setImmediate(await localGroup);
+  const group = await localGroup;
+  await nextTurn();
   return { result: runOprfJob(group, job), backend: group.name };
 }

@@ -3,8 +3,6 @@
  * vault key.
  */
 
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import * as v from 'valibot';
@@ -19,8 +17,10 @@ import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
+import { randomBytes } from '../../system/random.js';
 
 const FORMAT = 'concordat-share';
 const shape = v.strictObject({

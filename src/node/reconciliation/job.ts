@@ -5,11 +5,11 @@
  * seals and to forward reconfigurations.
  */
 
-import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
+import { statSync } from '../../system/files.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';

@@ -1,4 +1,3 @@
-import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -7,8 +6,10 @@ import type { Claims } from '../../data/base/claims.js';
 import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
+import { existsSync, mkdirSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
+import { monotonicTime, wallTime } from '../../system/time.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
 import type { LogFields } from '../service/logger.js';
@@ -95,7 +96,7 @@ export class OprfStatusTracker {
 
   /** Whether this bank is waiting for OPRF budget, so that other banks should not wait for it. */
   get isOutOfBudget(): boolean {
-    return this.wait !== null && Date.now() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
+    return this.wait !== null && wallTime() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
   }
 
   /**
@@ -127,7 +128,7 @@ export class OprfStatusTracker {
     if (this.#request?.claims.deref() === claims) return this.#request.isOver;
     const { log, wake, fail } = this.dependencies;
     const request = { claims: new WeakRef(claims), isOver: false };
-    const start = performance.now();
+    const start = monotonicTime();
     this.#request = request;
     this.wait = null;
     host.evaluate(claims).then(
@@ -139,7 +140,7 @@ export class OprfStatusTracker {
         this.wait = null;
         log.write('info', 'OPRF outputs complete', {
           ...report,
-          durationMs: Math.round(performance.now() - start),
+          durationMs: Math.round(monotonicTime() - start),
         });
         wake();
       },
@@ -157,7 +158,7 @@ export class OprfStatusTracker {
    * export is ignored, because it need not exist yet. Calls during a read do nothing.
    */
   async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot | null>): Promise<void> {
-    const start = performance.now();
+    const start = monotonicTime();
     if (start < this.#readAt) return;
     const { oprfPrefetch = 'first' } = this.dependencies.config.epochs;
     const isDue =
@@ -175,8 +176,8 @@ export class OprfStatusTracker {
 
   /** Reads the usage counters, and retries writing any unwritten evidence. */
   async poll(host: NodeOprf): Promise<void> {
-    if (performance.now() < this.#pollAt) return;
-    this.#pollAt = performance.now() + POLL_MS;
+    if (monotonicTime() < this.#pollAt) return;
+    this.#pollAt = monotonicTime() + POLL_MS;
     this.status = await host.status();
     this.#grantedBefore ??= this.status.usage.map(({ total, used }) => total - used);
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);

@@ -6,6 +6,7 @@ import { rebase } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { SerialQueue } from '../../system/serial-queue.js';
+import { wallTime } from '../../system/time.js';
 import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
@@ -15,7 +16,7 @@ import { errorFields, type NodeLog } from '../service/logger.js';
 import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/records-function.js';
 
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
-const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : Date.now());
+const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : wallTime());
 
 /** The default of `epochs.feedCheckMs`. */
 const FEED_CHECK_MS = 3_600_000;

@@ -4,7 +4,6 @@
  * length of four bytes: the epoch and run, the segments of the claims, and an empty one.
  */
 
-import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -13,6 +12,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseStore } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import { inputError } from '../../system/errors.js';
+import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from '../../system/files.js';
 import { replaceFile } from '../../system/output.js';
 import { decodeClaims, encodeClaims } from '../storage/claims-segments.js';
 

@@ -1,4 +1,3 @@
-import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
@@ -15,6 +14,7 @@ import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { CHANGES_FILE, changesCsv } from '../../report/files/table-csv.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
+import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import {
   type FileContent,
@@ -23,6 +23,7 @@ import {
   replaceFile,
   temporaryBeside,
 } from '../../system/output.js';
+import { wallTime } from '../../system/time.js';
 import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../ledger/files.js';
 import { Ledger } from '../ledger/ledger.js';
 import { LineHistory } from '../ledger/line-history.js';
@@ -109,7 +110,7 @@ export interface NodeProgress {
  */
 export function readProgress(directory: string): NodeProgress {
   const file = join(directory, 'progress.json');
-  if (!existsSync(file)) return { published: 0, served: 0, since: Date.now() };
+  if (!existsSync(file)) return { published: 0, served: 0, since: wallTime() };
   const { published, served, since } = (parseOrNull(readInput(file)) ?? {}) as NodeProgress;
   if (![published, served, since].every((each) => Number.isSafeInteger(each) && each >= 0))
     inputError(
@@ -212,7 +213,16 @@ export class ResultWriter {
     const draftFiles = () => ledgerFiles(manifest, bank, { ...sealed, outcome: null });
     const write = (files: Map<string, FileContent>, details = {}): void => {
       const run = runFields(runOf(seal.header));
-      const about = { version: 1, epoch, bank, state, written: new Date(), ...run, ...details, ...info };
+      const about = {
+        version: 1,
+        epoch,
+        bank,
+        state,
+        written: new Date(wallTime()),
+        ...run,
+        ...details,
+        ...info,
+      };
       files.set('seal.json', jsonText(sealDocument(manifest, seal)));
       this.writeFolder(epoch, files.set('epoch.json', jsonText(about)));
     };

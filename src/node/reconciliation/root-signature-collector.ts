@@ -1,4 +1,3 @@
-import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -10,7 +9,9 @@ import type { Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
 import { inputError } from '../../system/errors.js';
+import { existsSync, mkdirSync } from '../../system/files.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
+import { monotonicTime } from '../../system/time.js';
 import { epochFolder } from '../ledger/files.js';
 
 /** The services that a collector needs from its node. */
@@ -91,12 +92,12 @@ export class RootSignatureCollector {
 
   /** Returns whether the links should stay open for the signatures of the epoch before `next`. */
   isPending(next: number): boolean {
-    return next !== this.#next || performance.now() < (this.#rounds.get(next - 1)?.leaveAt ?? 0);
+    return next !== this.#next || monotonicTime() < (this.#rounds.get(next - 1)?.leaveAt ?? 0);
   }
 
   /** Advances the rounds of the epochs before `next`, latest first. Failures are reported and retried. */
   async tick(next: number): Promise<void> {
-    if (next === this.#next && performance.now() < this.#retryAt) return;
+    if (next === this.#next && monotonicTime() < this.#retryAt) return;
     this.#next = next;
     const first = Math.max(this.host.firstEpoch, next - WINDOW);
     for (const map of [this.#rounds, this.#arrived])
@@ -107,7 +108,7 @@ export class RootSignatureCollector {
         const round = this.#rounds.get(epoch);
         if (round) this.#advance(epoch, round);
       } catch (error) {
-        this.#retryAt = performance.now() + REPEAT_MS;
+        this.#retryAt = monotonicTime() + REPEAT_MS;
         this.host.onFailure(error);
       }
   }
@@ -121,7 +122,7 @@ export class RootSignatureCollector {
     const root = { manifest, epoch, root: seal.root };
     const signatures = this.#load(root);
     const awaited = new Set([...manifest.banks.keys()].filter((bank) => !signatures.has(bank)));
-    const leaveAt = awaited.size > 0 ? performance.now() + MAX_SIGNATURE_WAIT_MS : 0;
+    const leaveAt = awaited.size > 0 ? monotonicTime() + MAX_SIGNATURE_WAIT_MS : 0;
     this.#rounds.set(epoch, {
       seal,
       root,
@@ -137,7 +138,7 @@ export class RootSignatureCollector {
   #advance(epoch: number, round: Round): void {
     const { signatures, awaited, requesters } = round;
     const { index, manifest, suite } = this.host;
-    const now = performance.now();
+    const now = monotonicTime();
     const linked = this.host.linked();
     if (awaited.has(index)) this.#sign(epoch, round);
     // Verifies one signature in each tick, so that messages of the next epoch are not held up.

@@ -1,4 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
@@ -17,7 +16,9 @@ import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import { existsSync, readFileSync } from '../../system/files.js';
 import { replaceFile } from '../../system/output.js';
+import { monotonicTime, wallTime } from '../../system/time.js';
 import { lingerMs } from '../epochs/wait.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields } from '../service/logger.js';
@@ -53,7 +54,7 @@ interface Proposal {
   readonly modifiedAt: number;
 }
 
-const now = (): Instant => ({ elapsed: performance.now(), wall: Date.now() });
+const now = (): Instant => ({ elapsed: monotonicTime(), wall: wallTime() });
 
 /**
  * Hosts the start barrier under one manifest, for as long as the bank's store and links are open. The barrier
@@ -390,7 +391,7 @@ export class Session {
 
   async #readFor({ epoch, run }: EpochRun, base: Base): Promise<void> {
     const { log, report, records } = this.dependencies;
-    this.#reading = { run, since: performance.now() };
+    this.#reading = { run, since: monotonicTime() };
     try {
       const read = await this.reader.read(epoch, run, base);
       if (!read || epoch !== this.epoch) return;
@@ -419,7 +420,7 @@ export class Session {
   #abandonSupersededRead(): void {
     if (!this.#reading) return;
     const { run, since } = this.#reading;
-    const elapsed = performance.now() - since;
+    const elapsed = monotonicTime() - since;
     if (run === this.barrier.status.run || elapsed < MIN_READ_INTERVAL_MS) return;
     if (elapsed > this.consortium.manifest.parameters.delta) this.#reportLateRecords();
     this.#reading = null;
@@ -439,7 +440,7 @@ export class Session {
     this.#toBegin = null;
     this.#stored ??= { epoch, run, claims: this.#recordsFile.readClaims(connected.bases) };
     const { claims, info = countsOf(claims) } = this.#stored;
-    this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? performance.now() };
+    this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? monotonicTime() };
     log.write('info', 'epoch begun', {
       epoch,
       records: info.records,
@@ -503,7 +504,7 @@ export class Session {
     const ownInfo = begun && {
       // An earlier run is sealed if its value may have been decided before the bank moved on.
       ...(begun.run === run && begun.info),
-      durationMs: Math.round(performance.now() - begun.at),
+      durationMs: Math.round(monotonicTime() - begun.at),
       ...this.oprf?.takeEpochInfo(),
     };
     const state = resultState(sealed);

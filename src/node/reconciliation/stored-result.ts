@@ -3,9 +3,7 @@
  * store and a version of its history of breaks, and likewise for the previous result, from which `changes.csv` starts.
  */
 
-import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
@@ -17,7 +15,9 @@ import { openBaseStore, type StoredBases } from '../../host/storage/base-store.j
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
+import { monotonicTime, nextTurn } from '../../system/time.js';
 import { epochFolders, readJsonAs } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
@@ -188,12 +188,12 @@ export async function* streamResultFolder<T>(
 ): AsyncGenerator<T, void> {
   const { file, results } = open();
   try {
-    let pauseAt = performance.now() + SLICE_MS;
+    let pauseAt = monotonicTime() + SLICE_MS;
     for (const item of read(results, file)) {
       yield item;
-      if (performance.now() < pauseAt) continue;
-      await setImmediate();
-      pauseAt = performance.now() + SLICE_MS;
+      if (monotonicTime() < pauseAt) continue;
+      await nextTurn();
+      pauseAt = monotonicTime() + SLICE_MS;
     }
   } finally {
     results.close();

@@ -1,6 +1,5 @@
 /** Reads and validates `node.json`. `bank-config.ts` documents its members. */
 
-import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { Cron } from 'croner';
 import * as v from 'valibot';
@@ -12,6 +11,7 @@ import { printable } from '../../report/text/printable.js';
 import { CONDITION_FORM, parseCondition } from '../../sources/dialects/condition.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
 import { formatPosition, systemReason, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { readJsonText } from '../../system/input.js';
 import { findMember, formatJsonPath } from '../../system/json-position.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';

@@ -1,4 +1,3 @@
-import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -8,6 +7,8 @@ import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
+import { existsSync, lstatSync, statSync } from '../../system/files.js';
+import { wallTime } from '../../system/time.js';
 import type { ScratchOptions } from '../datasets/read-dataset.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
 import { bankError } from './bank-error.js';
@@ -67,7 +68,7 @@ function expectNoRepeats(file: string, repeats: readonly { readonly line: number
 function expectAtCut(path: string, time: number): void {
   const cut = new Date(time).toJSON();
   const detail = { code: 'EXPORT_NOT_AT_CUT', cut } as const;
-  if (Date.now() <= time) throw bankError(detail, `the cut ${cut} has not passed yet`);
+  if (wallTime() <= time) throw bankError(detail, `the cut ${cut} has not passed yet`);
   // A symbolic link can be pointed at another old file, so both the link and its target are checked.
   const changes = [lstatSync, statSync].map((stat) => stat(path, { throwIfNoEntry: false })?.ctimeMs ?? 0);
   if (Math.max(...changes) > time) throw bankError(detail, `${path} has changed since the cut ${cut}`);
@@ -92,7 +93,7 @@ export type BadRowHandler = (row: {
 export function locateExport({ data, bank, epochs, due }: ExportSettings, schema: Schema, epoch: number) {
   if (!data) inputError('node.json', 'it has no "data", so this node takes part in no epoch');
   const asOf =
-    typeof data.asOf === 'number' ? dayBefore(due || Date.now(), epochs?.timezone, data.asOf) : data.asOf;
+    typeof data.asOf === 'number' ? dayBefore(due || wallTime(), epochs?.timezone, data.asOf) : data.asOf;
   const file = data.source.replaceAll('{epoch}', String(epoch));
   const { from } = locate(file);
   if (isUrl(from) && data.maxAgeSeconds) inputError(file, 'a database has no age: leave "maxAgeSeconds" out');
@@ -100,7 +101,7 @@ export function locateExport({ data, bank, epochs, due }: ExportSettings, schema
   const before = modifiedAt();
   const { maxAgeSeconds } = data;
   const expiresAt = before !== undefined && maxAgeSeconds ? Math.floor(before) + 1000 * maxAgeSeconds : null;
-  const isOld = (): boolean => expiresAt !== null && Date.now() > expiresAt;
+  const isOld = (): boolean => expiresAt !== null && wallTime() > expiresAt;
   if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
   const cut = schema.partition && !isUrl(from) ? scheduledTimeOf(due ?? 0) : 0;
   if (cut > 0) expectAtCut(from, cut);

@@ -2,11 +2,15 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
 import { expectPermissions } from '../../system/input.js';
+import { facility } from '../../system/platform.js';
 import { ownIndex } from '../epochs/own-keys.js';
 import { eraseShare, readShare, readShareIfPresent, sharesBeside } from '../oprf/share-file.js';
 import type { NodeConfig } from './config.js';
 import { keystoreFile } from './config.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
+
+/** The way in which the node's computer opens keystores. */
+export const keystores = facility(keystoreOpener);
 
 /**
  * Opens each keystore of a node once, and caches its secrets. A password or PIN that did not come from a file stays
@@ -26,7 +30,7 @@ export class Keyring {
     given: Pick<UnlockOptions, 'password' | 'pin'> = {},
   ) {
     const onTokenFailure = (failure: unknown): void => this.onTokenFailure(failure);
-    this.#unlock = keystoreOpener({ ...config.keys, ...given, onTokenFailure }, suite.bls, terminal);
+    this.#unlock = keystores()({ ...config.keys, ...given, onTokenFailure }, suite.bls, terminal);
   }
 
   /**

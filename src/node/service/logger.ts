@@ -1,5 +1,6 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { failureLine } from '../../report/terminal/failure.js';
+import { monotonicTime } from '../../system/time.js';
 
 /** The time during which repetitions of a throttled event are only counted. */
 const THROTTLE_MS = 10_000;
@@ -72,7 +73,7 @@ export class NodeLog {
   throttled(level: LogLevel, event: string, fields: LogFields = {}, times = 1): void {
     const key = [event, fields.code, fields.peer].join();
     const known = this.#recent.get(key);
-    const now = performance.now();
+    const now = monotonicTime();
     if (known && now < known.until) {
       if (++known.count <= times) this.write(level, event, fields);
       return;

@@ -4,7 +4,6 @@
  * verifies and writes the files of that folder, and forwards a reconfiguration to banks that missed it.
  */
 
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
@@ -26,6 +25,7 @@ import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-docu
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
+import { existsSync, mkdirSync, readdirSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { Node } from '../epochs/node.js';

@@ -1,12 +1,13 @@
 import { Cron } from 'croner';
 import { retryTime, Schedule } from '../../protocol/barrier/time.js';
+import { monotonicTime } from '../../system/time.js';
 
 /** The interval between ticks when nothing wakes the service. */
 export const TICK_MS = 200;
 
 /** Returns the earliest time, on the monotonic clock, for repeating work that began at `start` and has just ended. */
 export const nextAttemptAt = (start: number, minIntervalMs?: number): number =>
-  retryTime(start, performance.now(), minIntervalMs);
+  retryTime(start, monotonicTime(), minIntervalMs);
 
 /**
  * Creates the schedule of a cron expression, or an empty one if there is none.

@@ -6,7 +6,6 @@
  * work and write its results, retries what has failed, and carries out reconfigurations.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -14,6 +13,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
+import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { expectProver } from '../epochs/proof-runner.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import type { Panels } from '../operator/panel.js';
@@ -79,7 +79,7 @@ export class NodeService {
   #stopAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
   readonly #retryAt = new Map<string, number>();
-  #clockOffset = Date.now() - performance.now();
+  #clockOffset = wallTime() - monotonicTime();
   #isWoken = false;
   #endSleep = (): void => {};
 
@@ -143,7 +143,7 @@ export class NodeService {
    * stops it at once.
    */
   stop(): void {
-    this.#stopAt = this.#stopAt === null ? performance.now() + this.#config.stopMs : 0;
+    this.#stopAt = this.#stopAt === null ? monotonicTime() + this.#config.stopMs : 0;
     this.log.write('info', 'stopping');
     this.#wake();
   }
@@ -295,7 +295,7 @@ export class NodeService {
       isPrepared: this.hasRecords && isWritten && isSuccessorChecked && current === main.current,
     });
     if (this.#stopAt !== null)
-      return performance.now() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
+      return monotonicTime() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
     // This is the only place where a running node leaves its manifest.
     if (main.mayLeave) await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
     return this.#consortium !== this.#opened;
@@ -366,7 +366,7 @@ export class NodeService {
    * @returns whether the work ran and succeeded
    */
   async #attempt(event: string, work: () => void | Promise<void>): Promise<boolean> {
-    const start = performance.now();
+    const start = monotonicTime();
     if (start < (this.#retryAt.get(event) ?? 0)) return false;
     try {
       await work();
@@ -393,7 +393,7 @@ export class NodeService {
   }
 
   #detectClockJump(): void {
-    const byMs = Math.round(Date.now() - performance.now() - this.#clockOffset);
+    const byMs = Math.round(wallTime() - monotonicTime() - this.#clockOffset);
     this.#clockOffset += byMs;
     if (Math.abs(byMs) > CLOCK_JUMP_MS) this.log.alert('warn', 'clock jumped', { byMs });
   }
@@ -407,8 +407,8 @@ export class NodeService {
     await sleep(PAUSE_MS);
     if (!this.#isWoken)
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, milliseconds);
-        this.#endSleep = () => resolve(clearTimeout(timer));
+        const cancel = startTimer(milliseconds, resolve);
+        this.#endSleep = () => resolve(cancel());
       });
     this.#isWoken = false;
   }

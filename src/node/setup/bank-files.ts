@@ -1,7 +1,7 @@
 // The folder `setup` handles the files through which banks create a consortium and rotate its keys; the
 // protocol layer has the cryptography. This file names, reads and writes the documents that banks exchange,
 // and protects real manifests from being overwritten.
-import { existsSync, readFileSync } from 'node:fs';
+
 import { join, resolve } from 'node:path';
 import {
   readSetupDocument,
@@ -10,6 +10,7 @@ import {
 } from '../../consortium/setup/setup-documents.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
+import { existsSync, readFileSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 

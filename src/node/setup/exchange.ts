@@ -2,9 +2,7 @@
 // into an exchange folder and waits for those of the others. The rounds publish each bank's public keys, its
 // reveal (its share of the genesis seed) and its signature on the manifest.
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -29,6 +27,9 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { randomBytes } from '../../system/random.js';
+import { sleep } from '../../system/time.js';
 import type { Settings } from '../service/consortium-rules.js';
 import { type BankFiles, bankFiles, readSetupFile, writeOnce } from './bank-files.js';
 import type { CeremonyProgress } from './ceremony-keys.js';
@@ -80,12 +81,7 @@ export async function runSetupExchange(
   const shares = new ShareFolder(among.shares, bank, secrets);
   const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   const earlier = existsSync(files.keys) ? readSetupFile(files.keys, ['keys']).keys : null;
-  const keys = setupKeys(
-    bls,
-    secrets,
-    bank,
-    earlier?.genesisNonce ?? crypto.getRandomValues(new Uint8Array(32)),
-  );
+  const keys = setupKeys(bls, secrets, bank, earlier?.genesisNonce ?? new Uint8Array(randomBytes(32)));
   const own = {
     ...keys,
     ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare) }),

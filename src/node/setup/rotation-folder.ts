@@ -1,7 +1,6 @@
 // One bank's steps of a key rotation, on the public files that the banks exchange. `KeyRotation` has the cryptography; this file
 // reads and writes the request, the approvals, the DKG dealings and the signatures.
 
-import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Dkg, DkgResult } from '../../consortium/dkg/dkg.js';
@@ -17,6 +16,7 @@ import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { clipped } from '../../report/text/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
+import { existsSync, mkdirSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';

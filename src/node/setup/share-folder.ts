@@ -1,5 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import type { Dkg, DkgResult } from '../../consortium/dkg/dkg.js';
 import { dkgHash } from '../../consortium/dkg/dleq.js';
 import { planCodec } from '../../consortium/dkg/messages.js';
@@ -12,6 +10,8 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { randomBytes } from '../../system/random.js';
 import { deferSignals } from '../../system/signals.js';
 import {
   eraseSecret,

@@ -112,7 +112,7 @@ export class BankStore {
    */
   static async open(options: StoreOptions): Promise<BankStore> {
     const { directory, manifest, log: state = 'existing', keepEpochs = Infinity } = options;
-    const { fileSystem: fs = nodeFileSystem, processes = nodeProcesses } = options;
+    const { fileSystem: fs = nodeFileSystem, processes = nodeProcesses() } = options;
     if (!LOG_STATES.includes(state))
       throwLogError(
         { code: 'LOG_STATE_UNKNOWN', path: directory, state },

@@ -1,6 +1,5 @@
 /** The job that runs the replicated log and the decisions. It opens a `NodeReplication` for each session. */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
@@ -9,6 +8,7 @@ import { hasLog, type NodeConfig } from '../../node/service/config.js';
 import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
 import { expectLogCanFollow } from './log-reconfiguration.js';
 import { NodeReplication, replicaFile } from './node-replication.js';

@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Transport } from '../../host/transport/transport.js';
+import { defer } from '../../system/time.js';
 import type { LinkSource } from './membership.js';
 
 /**
@@ -10,7 +11,7 @@ export function localTransports(hosts: number): readonly Transport[] {
   const receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
   return Array.from({ length: hosts }, (_, index) => ({
     start: (receive) => void receivers.set(index, receive),
-    send: (to, bytes) => void setImmediate(() => receivers.get(to)?.(index, bytes)),
+    send: (to, bytes) => defer(() => receivers.get(to)?.(index, bytes)),
     stop: () => void receivers.delete(index),
   }));
 }

@@ -5,7 +5,6 @@
  * table has no epochs to sign for, so there the log closes first, and its final checkpoint is the reconfiguration.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -21,6 +20,8 @@ import {
   configurationsUpTo,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
+import { existsSync, readFileSync } from '../../system/files.js';
+import { monotonicTime } from '../../system/time.js';
 import { membershipFault, unfitSuccessor } from '../core/host/reconfiguration.js';
 import { paceOf, type ReplicaSetup, replicaSetup } from '../core/setup.js';
 import type { ReplicaHost } from './replica-host.js';
@@ -89,7 +90,7 @@ class Attempt {
     call
       .then(
         () => {
-          this.doneAt = performance.now();
+          this.doneAt = monotonicTime();
         },
         (failure) => {
           this.failure = failure;
@@ -167,9 +168,9 @@ export class LogReconfiguration {
     const { manifest: old } = this.consortium;
     // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
     if (stays)
-      return this.replica.status.pending.batches === 0 || performance.now() >= doneAt + old.parameters.delta;
+      return this.replica.status.pending.batches === 0 || monotonicTime() >= doneAt + old.parameters.delta;
     // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
     const isAlone = this.links.linked().length === 0;
-    return isAlone || performance.now() >= doneAt + lingerMs(old);
+    return isAlone || monotonicTime() >= doneAt + lingerMs(old);
   }
 }

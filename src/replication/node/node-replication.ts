@@ -6,9 +6,7 @@
  * `decisions` of that manifest's store.
  */
 
-import { closeSync, existsSync, openSync, readSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -22,6 +20,15 @@ import { errorFields } from '../../node/service/logger.js';
 import { type ConsortiumConfiguration, epochsWith } from '../../node/service/reconfiguration.js';
 import type { LogState } from '../../node/storage/store.js';
 import { inputError, systemReason } from '../../system/errors.js';
+import {
+  closeSync,
+  existsSync,
+  moduleImporter,
+  openSync,
+  readSync,
+  rmSync,
+  statSync,
+} from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { DecisionOutput } from '../core/decisions/types.js';
@@ -94,7 +101,7 @@ export function expectReplicaNotTruncated(directory: string): void {
 export async function loadMachine(file: string): Promise<StateMachine> {
   sizeOfInput(file);
   for (const path of [dirname(file), file]) expectPermissions(path, 'trusted');
-  const { machine } = await import(pathToFileURL(file).href).catch((cause) =>
+  const { machine } = await moduleImporter()(file).catch((cause) =>
     inputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
   );
   const versions = Object.values(machine?.kinds ?? {});

@@ -4,6 +4,8 @@ import type { Clock } from '../../host/clock.js';
 import { Host } from '../../host/host.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import type { Transport } from '../../host/transport/transport.js';
+import { randomBytes } from '../../system/random.js';
+import { monotonicTime } from '../../system/time.js';
 import type { SubmissionStatus, SubmitOptions } from '../core/client/submission.js';
 import { type Authenticator, countedAuthenticator } from '../core/engine/authenticator.js';
 import {
@@ -89,7 +91,7 @@ export class ReplicaHost {
       },
       realEnvironment((to, bytes) => this.#transport.send(to, bytes), options.clock),
     );
-    const random = (): number => globalThis.crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
+    const random = (): number => randomBytes(4).readUInt32BE() / 2 ** 32;
     this.#hosted = new HostedReplica({ ...options, authenticator: this.#counted(options), random });
   }
 
@@ -328,7 +330,7 @@ export class ReplicaHost {
     const events: ReplicaOutput[] = [];
     const flush = (): void => {
       const group = events.splice(0);
-      this.#metrics.observe(performance.now(), group);
+      this.#metrics.observe(monotonicTime(), group);
       this.options.onOutput?.(group);
     };
     for (const event of output) {

@@ -13,6 +13,7 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import { parseJsonAs } from '../../node/ledger/files.js';
 import { type HttpHandler, type HttpResponse, type HttpRoute, json } from '../../node/operator/panel.js';
 import { failureLine } from '../../report/terminal/failure.js';
+import { startTimer } from '../../system/time.js';
 import { decisionDocument } from '../core/decisions/document.js';
 import { DECISION_CHOICES } from '../core/decisions/votes.js';
 import { MAX_BATCH, type OperationInput } from '../core/operations/operation.js';
@@ -267,8 +268,8 @@ async function submit({ access, request, query }: Call): Promise<HttpResponse> {
 /** Waits for a result, and fails with this message if it takes longer than `waitMs`. The work goes on. */
 function within<T>(waitMs: number, result: Promise<T>, message: string): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new ConcordatError({ code: 'STILL_PENDING' }, message)), waitMs);
-    result.then(resolve, reject).finally(() => clearTimeout(timer));
+    const cancel = startTimer(waitMs, () => reject(new ConcordatError({ code: 'STILL_PENDING' }, message)));
+    result.then(resolve, reject).finally(() => cancel());
   });
 }
 

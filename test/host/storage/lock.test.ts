@@ -233,11 +233,11 @@ describe('processes', () => {
   });
 
   it('of this machine are what the system says', () => {
-    const { self } = nodeProcesses;
-    expect(nodeProcesses.isRunning(self)).toBe(true);
-    expect(nodeProcesses.isRunning({ ...self, pid: 2 ** 22 + 12_345 })).toBe(false);
-    expect(nodeProcesses.isRunning({ ...self, host: `not ${self.host}` })).toBeNull();
-    expect(nodeProcesses.isRunning({ ...self, namespace: 'pid:[1]' })).toBeNull();
+    const { self } = nodeProcesses();
+    expect(nodeProcesses().isRunning(self)).toBe(true);
+    expect(nodeProcesses().isRunning({ ...self, pid: 2 ** 22 + 12_345 })).toBe(false);
+    expect(nodeProcesses().isRunning({ ...self, host: `not ${self.host}` })).toBeNull();
+    expect(nodeProcesses().isRunning({ ...self, namespace: 'pid:[1]' })).toBeNull();
     if (process.platform === 'linux') expect(self.namespace).toMatch(/^pid:\[\d+\]$/);
   });
 });

@@ -217,7 +217,7 @@ export const base = [
     fault: 'believes a watermark that lies in the future',
     guarantee: 'freshness: a dead feed looks like a quiet one',
     edits: [
-      { file: 'node/feeds/fed-table.ts', find: 'Math.min(watermark, Date.now())', replace: 'watermark' },
+      { file: 'node/feeds/fed-table.ts', find: 'Math.min(watermark, wallTime())', replace: 'watermark' },
     ],
     campaign: 'feeds',
     attack: 'a feed promises the future and dies',

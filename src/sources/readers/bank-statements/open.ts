@@ -1,4 +1,5 @@
 import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { nextTurn } from '../../../system/time.js';
 import type { Dialect } from '../../dialects/dialect.js';
 import { decodeText, redactNotice } from '../../encodings/decode-text.js';
 import type { Encoding } from '../../encodings/encodings.js';
@@ -167,7 +168,7 @@ async function readCamt(files: readonly StatementFile[], dialect: Dialect | unde
       parser.on('closetag', () => camt.close());
       for (let at = 0; at < document.length; at += CHUNK_LENGTH) {
         parser.write(document.slice(at, at + CHUNK_LENGTH));
-        await new Promise(setImmediate);
+        await nextTurn();
       }
       const lines = parser.line - 1;
       parser.close();
