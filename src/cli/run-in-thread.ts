@@ -27,10 +27,10 @@ const RECONCILE_FLAGS = [
   '--no-turbo-loop-peeling',
 ];
 
-/** The total size of the files below which a run is short: hundreds of functions run, but none for long. */
-const SHORT_RUN_BYTES = 2 ** 25;
-/** Further settings for a short run, in which most optimisation and parallel collection cost more than they save. */
-const SHORT_RUN_FLAGS = [
+/** The total size of the files below which the input is small: hundreds of functions run, but none for long. */
+const SMALL_INPUT_BYTES = 2 ** 25;
+/** Further settings for a small input, for which most optimisation and parallel collection cost more than they save. */
+const SMALL_INPUT_FLAGS = [
   '--always-sparkplug',
   '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
@@ -42,7 +42,7 @@ const SHORT_RUN_FLAGS = [
 
 function tuneForReconcile(args: readonly string[]): void {
   const bytes = args.filter((arg) => existsSync(arg)).reduce((sum, path) => sum + statSync(path).size, 0);
-  for (const flag of [...RECONCILE_FLAGS, ...(bytes < SHORT_RUN_BYTES ? SHORT_RUN_FLAGS : [])])
+  for (const flag of [...RECONCILE_FLAGS, ...(bytes < SMALL_INPUT_BYTES ? SMALL_INPUT_FLAGS : [])])
     setFlagsFromString(flag);
 }
 

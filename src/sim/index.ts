@@ -63,21 +63,21 @@ export type { ProtocolMessage, ProtocolMessageType } from './adversaries/protoco
 export type { PaymentsSchema } from './datasets/generate.js';
 export type { Instability, NetworkModel, Partition } from './network/network.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
-export { type GenerateDatasetsOptions, generateDatasets } from './run/generate-datasets.js';
-export type { DataOptions, GeneratedOptions } from './run/generated-run.js';
-export type { NetworkOptions } from './run/run.js';
+export { type GenerateDatasetsOptions, generateDatasets } from './simulate/generate-datasets.js';
+export type { DataOptions, GeneratedOptions } from './simulate/generated-plan.js';
+export type { NetworkOptions } from './simulate/measured-consortium.js';
 export {
   type ConsortiumSettings,
   type SimulateDatasetsOptions,
   type SimulateOptions,
   type SimulationResult,
   simulate,
-} from './run/simulate.js';
-export { Simulation, type SimulationOptions } from './run/simulation.js';
+} from './simulate/simulate.js';
+export { Simulation, type SimulationOptions } from './simulate/simulation.js';
 export {
   createTestConsortium,
   type TestConsortium,
   type TestConsortiumOptions,
-} from './run/test-consortium.js';
+} from './simulate/test-consortium.js';
 export type { SweepOptions } from './sweep/grid.js';
 export { sweep } from './sweep/sweep.js';

@@ -67,8 +67,8 @@ function withCounterparty(rules: MatchingRules, source: Source, counterparty: st
 /** Converts a statement's balances. There are none if rows were filtered, because the rest would not add up to them. */
 function closingBalances(rules: MatchingRules, source: Source, dialect: Dialect): ClosingBalance[] {
   const field = rules.fields[rules.amount]!;
-  const isStatementAmount = field.columns.some((column) => columnKey(column) === 'amount');
-  if (!isStatementAmount || dialect.where.length > 0) return [];
+  const isBankStatementAmount = field.columns.some((column) => columnKey(column) === 'amount');
+  if (!isBankStatementAmount || dialect.where.length > 0) return [];
   const sign = dialect.negate.includes(field.name) ? -1n : 1n;
   const multiplier = sign * 10n ** BigInt(scaleOf(field));
   const divisor = 10n ** BigInt(AMOUNT_SCALE);

@@ -4,5 +4,5 @@
  */
 
 export { defineDialect } from './dialects/dialect.js';
-export { statementSchema } from './readers/bank-statements/schemas.js';
+export { bankStatementSchema } from './readers/bank-statements/schemas.js';
 export { readCsv } from './readers/csv/read-csv.js';

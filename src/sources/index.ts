@@ -2,7 +2,7 @@
  * Reads a bank's records from files and databases into a `Dataset`. A value is either read exactly or refused.
  *
  * {@link openSource} opens a file or a table, and {@link readSource} parses its cells under a schema. In a browser
- * bundle, this entry has only {@link readCsv}, {@link defineDialect} and {@link statementSchema}.
+ * bundle, this entry has only {@link readCsv}, {@link defineDialect} and {@link bankStatementSchema}.
  *
  * @module concordat/sources
  *
@@ -21,7 +21,7 @@
 export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
 export type { Encoding } from './encodings/encodings.js';
 export { openSource } from './open.js';
-export { statementSchema } from './readers/bank-statements/schemas.js';
+export { bankStatementSchema } from './readers/bank-statements/schemas.js';
 export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';
 export { readSource, type Source, type SourceOptions } from './source.js';
 export type { SourceError } from './source-error.js';

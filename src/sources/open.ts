@@ -1,8 +1,8 @@
 import { extname } from 'node:path';
 import { isUrl, locate } from './locate.js';
 import { expectSupportedOptions } from './options.js';
-import { openStatementArchive, openStatements } from './readers/bank-statements/open.js';
-import { STATEMENT_FORMATS } from './readers/bank-statements/statement-archive.js';
+import { BANK_STATEMENT_FORMATS } from './readers/bank-statements/archive.js';
+import { openBankStatementArchive, openBankStatements } from './readers/bank-statements/open.js';
 import { openCsv } from './readers/csv/open.js';
 import { openDuckdb } from './readers/duckdb/open.js';
 import { openParquet } from './readers/parquet/open.js';
@@ -27,7 +27,8 @@ const TEXT_FORMATS: readonly SourceOptions['format'][] = ['csv', 'mt940', 'camt0
 export function csvPathOf(name: string): string | null {
   const { from, options } = locate(name);
   const ending = extname(from).toLowerCase();
-  const isOther = isUrl(from) || ending in BINARY_READERS || ending in STATEMENT_FORMATS || ending === '.zip';
+  const isOther =
+    isUrl(from) || ending in BINARY_READERS || ending in BANK_STATEMENT_FORMATS || ending === '.zip';
   return !isOther && Object.entries(options).every((option) => option.join() === 'format,csv') ? from : null;
 }
 
@@ -40,7 +41,7 @@ export function csvPathOf(name: string): string | null {
  * @param name a file path, `data.xlsx#Sheet`, `data.duckdb#table`, `postgres://user@host/database#table`, or
  * a `NAME.source.json` file that gives one of these as `from` along with options. Options in the name take
  * precedence over `options`.
- * @throws {@link SourceError}, {@link TableError}, or a `SOURCE_STATEMENT_…` code for bank statements that are
+ * @throws {@link SourceError}, {@link TableError}, or a `SOURCE_BANK_STATEMENT_…` code for bank statements that are
  * malformed or do not add up
  * @category Reading
  * @experimental
@@ -53,11 +54,11 @@ export async function openSource(name: string, options: SourceOptions = {}): Pro
   if (open && all.format) sourceError('SOURCE_INVALID', name, '"format" applies only to text files');
   if (open) return { ...(await open(from, all)), name };
   expectSupportedOptions(name, all, 'layout');
-  const format = all.format ?? STATEMENT_FORMATS[ending];
+  const format = all.format ?? BANK_STATEMENT_FORMATS[ending];
   if (format && !TEXT_FORMATS.includes(format))
     sourceError('SOURCE_INVALID', name, `"format" is none of ${TEXT_FORMATS.join(', ')}`);
   if (ending === '.zip' && format !== 'csv')
-    return { ...(await openStatementArchive(from, format, all)), name };
-  const source = format && format !== 'csv' ? openStatements(from, format, all) : openCsv(from, all);
+    return { ...(await openBankStatementArchive(from, format, all)), name };
+  const source = format && format !== 'csv' ? openBankStatements(from, format, all) : openCsv(from, all);
   return { ...(await source), name };
 }

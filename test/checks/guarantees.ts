@@ -328,7 +328,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Withheld versions count as votes.',
       attack: 'Byzantine banks withhold versions to tip a majority.',
-      code: { 'src/data/resolve/claims.ts': ['ResolveContext.withheld'] },
+      code: { 'src/data/resolve/field-claims.ts': ['ResolveContext.withheld'] },
       tests: {
         'test/data/resolve/resolve.test.ts': [
           'nor blocked, by f Byzantine banks that show or withhold theirs',
@@ -402,7 +402,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: "A bank's claims are all its differences from the base, also after a seal and behind a feed.",
       attack: 'A silent or outvoted bank votes for the base.',
       code: {
-        'src/data/base/claims.ts': ['claimsOf', 'rebase'],
+        'src/data/base/claims.ts': ['summaryOf', 'rebase'],
         'src/node/feeds/fed-table.ts': ['FedTable'],
       },
       tests: { 'test/protocol/incremental-histories.test.ts': [], 'test/node/feeds/fed-table.test.ts': [] },

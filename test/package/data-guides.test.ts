@@ -35,7 +35,7 @@ describe('the commands of the guide', () => {
   });
 
   it('to bank statements find five unanimous entries', async () => {
-    expect((await follow('statements')).stdout).toContain('unanimous 5');
+    expect((await follow('bank-statements')).stdout).toContain('unanimous 5');
   });
 
   it('to receipts write documents that its program verifies', async () => {

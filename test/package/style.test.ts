@@ -24,6 +24,25 @@ describe('the sources', () => {
     expect(matches(/\b(const|let) \[\w+(, \w+)+\] = \[(?!\.\.\.).*\];/g)).toEqual([]);
   });
 
+  // Each word with the places that deal with its meaning in the glossary. The fixed terms "dry run" and "bank
+  // statement" have other meanings, and `RunEpochOptions` is named after a verb.
+  it.each([
+    [
+      '(?<!Dry)Runs?(?!Epoch|Worker)',
+      /^(consortium.signing|protocol.(runs|barrier)|node.(epochs|reconciliation|storage)|sim.hosts)/,
+    ],
+    ['(?<!Bank)Statements?', /^(consortium|protocol|matching.core|replication.core|node.ledger)/],
+    ['Claims', /^(data.(base|sketch)|protocol|node|sim)/],
+    ['Ballots?', /^(consortium.consensus|sim.adversaries)/],
+  ])('give %s one meaning in the names of types and classes', (word, places) => {
+    const declaration = `(?<=^(export )?(class|interface|type) )\\w*${word}(?![a-z])\\w*`;
+    const declared = matches(new RegExp(declaration, 'gm'));
+    const names = declared.map((each) => each.split(': ')[1]);
+    expect(names).not.toEqual([]);
+    expect(names).toEqual([...new Set(names)]);
+    expect(declared.filter((each) => !places.test(each))).toEqual([]);
+  });
+
   it.each(['DKG', 'DLEQ', 'AVID', 'write-ahead log', 'quorum certificate', 'reconfiguration'])(
     'can be searched for "%s", which the glossary defines',
     (term) => {

@@ -92,12 +92,12 @@ vi.mock('../../src/protocol/local/memoised-suite.js', async (original) => {
   };
 });
 
-export const { simulationReport } = await import('../../src/sim/run/generated-run.js');
+export const { simulationReport } = await import('../../src/sim/simulate/generated-plan.js');
 export const { dryRun } = await import('../../src/report/model/dry-run.js');
 export const { reconcile } = await import('../../src/reconcile.js');
-export const { datasetsOutcome } = await import('../../src/sim/run/datasets-run.js');
-export const { runConsortium } = await import('../../src/sim/run/run.js');
+export const { datasetsOutcome } = await import('../../src/sim/simulate/datasets-plan.js');
+export const { runConsortium } = await import('../../src/sim/simulate/measured-consortium.js');
 export const { SimulatedConsortium } = await import('../../src/sim/hosts/simulated-consortium.js');
 export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/load.js');
-export const { simulate } = await import('../../src/sim/run/simulate.js');
-export const { Simulation } = await import('../../src/sim/run/simulation.js');
+export const { simulate } = await import('../../src/sim/simulate/simulate.js');
+export const { Simulation } = await import('../../src/sim/simulate/simulation.js');

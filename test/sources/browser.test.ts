@@ -12,6 +12,8 @@ it('the browser entry of the sources bundles without any module of Node.js', asy
     metafile: true,
   });
   const [output] = Object.values(metafile.outputs);
-  expect(output!.exports).toEqual(expect.arrayContaining(['readCsv', 'defineDialect', 'statementSchema']));
+  expect(output!.exports).toEqual(
+    expect.arrayContaining(['readCsv', 'defineDialect', 'bankStatementSchema']),
+  );
   expect(output!.imports).toEqual([]);
 });

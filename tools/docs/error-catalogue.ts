@@ -117,10 +117,10 @@ const SOURCES: Area = {
     SOURCE_TOO_LARGE:
       'Follow the message. Raise `memoryMiB` or `timeoutSeconds` in the `.source.json` file if it names them, and otherwise unpack the source or export less.',
     SOURCE_COLUMN_TYPE: 'Cast the column to text, an integer or a decimal in the query or the export.',
-    SOURCE_STATEMENT_MALFORMED: 'Get an unchanged camt.053 or MT940 file from the bank that issued it.',
-    SOURCE_STATEMENT_UNBALANCED:
+    SOURCE_BANK_STATEMENT_MALFORMED: 'Get an unchanged camt.053 or MT940 file from the bank that issued it.',
+    SOURCE_BANK_STATEMENT_UNBALANCED:
       'An entry is missing or was changed, so get the statement again from the bank that issued it.',
-    SOURCE_STATEMENT_SEQUENCE: 'Add the missing page, or remove the second copy.',
+    SOURCE_BANK_STATEMENT_SEQUENCE: 'Add the missing page, or remove the second copy.',
   },
 };
 

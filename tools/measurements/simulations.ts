@@ -2,7 +2,7 @@
 //
 //   node tools/run.mjs tools/measurements/simulations.ts
 import { printHeader, printRow } from './markdown.js';
-import { COLUMNS, measureRun, RUNS } from './simulated-runs.js';
+import { CASES, COLUMNS, measureCase } from './simulation-cases.js';
 
 printHeader(COLUMNS);
-for (const options of RUNS) printRow(await measureRun(options));
+for (const options of CASES) printRow(await measureCase(options));

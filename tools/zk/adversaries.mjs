@@ -14,7 +14,7 @@ import { defaultSuite } from '../../dist/consortium/signing/suite.js';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
-import { simulationReport } from '../../dist/sim/run/generated-run.js';
+import { simulationReport } from '../../dist/sim/simulate/generated-plan.js';
 import { openProver } from '../../dist/zk/index.js';
 import { importTestModule } from '../import-test-module.mjs';
 

@@ -146,16 +146,16 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     seed: flags.seed,
     onProgress: ({ done, pairs }) => progress.show(`matching: ${done} of ${counted(pairs, 'pair')}`),
   });
-  const runs = period.parties.map((party, i) => ({ ...party, rows: parties[i]!.rows }));
+  const partyResults = period.parties.map((party, i) => ({ ...party, rows: parties[i]!.rows }));
   const summary: MatchingSummary = {
     version: 1,
     parties: parties.length,
     agreement: period.agreement,
     pairs: period.pairs,
-    ...matchingCounts(runs),
+    ...matchingCounts(partyResults),
     bytes: { total: period.traffic.total.bytes },
     violations: period.violations,
-    hints: setupHints(matchingRules(schema), runs),
+    hints: setupHints(matchingRules(schema), partyResults),
   };
   // A failed run writes nothing, so that it cannot replace the files of a successful one.
   const isSound = period.agreement && period.violations.length === 0;

@@ -12,7 +12,7 @@ const HELP = `
 \`concordat node init\` creates the folder if consortium.json has "partitions".
 TEMPORAL_API_KEY gives the service's API key. See docs/guides/partitions.md.`;
 
-interface RunFlags extends TemporalOptions, JsonFlag {
+interface EpochFlags extends TemporalOptions, JsonFlag {
   readonly epoch: number;
   readonly cut: Date;
   readonly parallel?: number;
@@ -40,7 +40,7 @@ export function define(command: Command): void {
     .option('--parallel <n>', 'the most partitions at once (default: all)', wholeNumber(1))
     .option('--timeout <seconds>', 'give a partition up after this time', wholeNumber(1, 10 ** 7), 3600)
     .option('--json', 'print the result as JSON')
-    .action((flags: RunFlags) => withJsonFailure(flags, () => run(flags)));
+    .action((flags: EpochFlags) => withJsonFailure(flags, () => run(flags)));
 }
 
 /** Parses a time. It must have a zone, because banks in different zones would otherwise name different cuts. */
@@ -61,7 +61,7 @@ async function work(flags: TemporalOptions & JsonFlag): Promise<void> {
   if (flags.json) printJson({ done: true });
 }
 
-async function run(flags: RunFlags): Promise<void> {
+async function run(flags: EpochFlags): Promise<void> {
   const result = await runEpoch({ ...flags, apiKey: apiKey(), timeoutMs: 1000 * flags.timeout });
   const { epoch, root, file, incomplete } = result;
   if (incomplete.length > 0) warn(`this bank lacks the sealed result of partitions ${incomplete.join(', ')}`);

@@ -7,7 +7,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { readerWithState } from '../../node/feeds/export-state.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
-import type { LocalRunOptions } from '../../protocol/local/options.js';
+import type { DatasetsOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, wholeTableFiles } from '../../report/files/tree-file.js';
@@ -24,7 +24,7 @@ import { isSound } from '../../report/text/findings.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label } from '../../report/text/layout.js';
 import { counted } from '../../report/text/numbers.js';
-import { overviewOfRun } from '../../report/text/overview.js';
+import { overviewOfDryRun } from '../../report/text/overview.js';
 import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
 import { printable } from '../../report/text/printable.js';
 import {
@@ -247,10 +247,10 @@ function warnIfBilateral(schema: Schema, { datasets }: BankTables): void {
 /** Runs the banks locally. The simulator is loaded only for the options that need it. */
 async function runEpoch(
   { adversary = [], baseline = false, compress = false }: ReconcileFlags,
-  options: LocalRunOptions,
+  options: DatasetsOptions,
 ): Promise<ReconcileOutcome> {
   if (adversary.length === 0 && !baseline && !compress) return dryRun(options);
-  const { datasetsOutcome } = await import('../../sim/run/datasets-run.js');
+  const { datasetsOutcome } = await import('../../sim/simulate/datasets-plan.js');
   return datasetsOutcome({
     ...options,
     adversaries: Object.fromEntries(adversary.map((each) => [each.bank, each.adversary])),
@@ -370,7 +370,7 @@ function terminalText(
     ...(notices.length > 0 ? [''] : []),
     ...written.map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`),
     '',
-    ...recapLines(overviewOfRun(outcome.report, findings, 'reconcile'), paint),
+    ...recapLines(overviewOfDryRun(outcome.report, findings, 'reconcile'), paint),
   ].join('\n')}\n\n`;
 }
 

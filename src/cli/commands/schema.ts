@@ -6,7 +6,10 @@ import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';
 import { readSample } from '../../sources/inference/read-sample.js';
 import type { TableSample } from '../../sources/inference/sample.js';
-import { STATEMENT_SCHEMAS, statementSchema } from '../../sources/readers/bank-statements/schemas.js';
+import {
+  BANK_STATEMENT_SCHEMAS,
+  bankStatementSchema,
+} from '../../sources/readers/bank-statements/schemas.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
 import { printLines } from '../output.js';
@@ -34,9 +37,9 @@ export function define(command: Command): void {
     `the schema; ${READY_RULES.join(', ')} are for concordat match, and the others for concordat reconcile`,
   );
   add('ready', 'Write a ready-made schema for bank statements, or ready-made matching rules.')
-    .addArgument(ready.choices([...STATEMENT_SCHEMAS, ...READY_RULES]))
+    .addArgument(ready.choices([...BANK_STATEMENT_SCHEMAS, ...READY_RULES]))
     .action((name: string, flags: SchemaFlags) => {
-      const schema = READY_RULES.includes(name) ? readyRules(name) : statementSchema(name);
+      const schema = READY_RULES.includes(name) ? readyRules(name) : bankStatementSchema(name);
       output(schema, flags, [`Written to ${flags.out}.`]);
     });
 }

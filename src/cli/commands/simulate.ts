@@ -9,12 +9,12 @@ import { recapLines } from '../../report/terminal/overview-lines.js';
 import { summariseSimulation } from '../../report/terminal/summary.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label, widthOf, wrapped } from '../../report/text/layout.js';
-import { overviewOfRun } from '../../report/text/overview.js';
+import { overviewOfDryRun } from '../../report/text/overview.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
-import { planGeneratedRun } from '../../sim/run/generated-run.js';
-import { naiveReport } from '../../sim/run/naive-report.js';
-import { runConsortium } from '../../sim/run/run.js';
+import { planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
+import { runConsortium } from '../../sim/simulate/measured-consortium.js';
+import { naiveReport } from '../../sim/simulate/naive-report.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
@@ -111,7 +111,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     ...(adversary && { adversaries: adversary }),
     ...(latency !== undefined && { latencyMs: latency }),
   };
-  const { report, details } = await planGeneratedRun(options)
+  const { report, details } = await planOnGeneratedData(options)
     .then((plan) => {
       if (protocol === 'naive') return { report: naiveReport(plan), details: null };
       const finished = runConsortium(plan);
@@ -154,7 +154,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     };
     const lines = summariseSimulation(report, paint, findings);
     for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
-    lines.push('', ...recapLines(overviewOfRun(report, findings, 'simulate'), paint));
+    lines.push('', ...recapLines(overviewOfDryRun(report, findings, 'simulate'), paint));
     process.stdout.write(`${lines.join('\n')}\n\n`);
   }
   failUnlessSound(report);

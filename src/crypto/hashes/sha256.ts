@@ -96,17 +96,17 @@ export function sha256Written(length: number, write: (memory: Uint8Array, at: nu
  * @param out receives half as many hashes
  */
 export function sha256Pairs(hashes: Uint8Array, out: Uint8Array): void {
-  const runLength = PAIR_LENGTH * pairViews.length;
-  for (let from = 0; from < hashes.length; from += runLength) {
-    const run = hashes.subarray(from, from + runLength);
-    scratch.set(run, 1);
-    for (let at = 0; at < run.length; at += PAIR_LENGTH) {
+  const batchLength = PAIR_LENGTH * pairViews.length;
+  for (let from = 0; from < hashes.length; from += batchLength) {
+    const batch = hashes.subarray(from, from + batchLength);
+    scratch.set(batch, 1);
+    for (let at = 0; at < batch.length; at += PAIR_LENGTH) {
       // The prefix overwrites the last byte of the previous pair, which has been hashed.
       scratch[at] = 0x01;
       digestInto(pairViews[at / PAIR_LENGTH]!, out, (from + at) / 2);
     }
   }
-  scratch.fill(0, 0, 1 + Math.min(hashes.length, runLength));
+  scratch.fill(0, 0, 1 + Math.min(hashes.length, batchLength));
 }
 
 /**

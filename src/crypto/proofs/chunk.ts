@@ -50,7 +50,7 @@ export interface ChunkWitness {
 }
 
 /** The public input for one chunk: its witness without the secrets. */
-export type ChunkStatement = Omit<ChunkWitness, 'rows' | 'blinding'>;
+export type ChunkInstance = Omit<ChunkWitness, 'rows' | 'blinding'>;
 
 /**
  * A Groth16 prover for chunks of rows. {@link openProver} returns one.
@@ -115,8 +115,8 @@ export const commitRows = (rows: readonly ChunkRow[], blinding: bigint): GroupPo
  * padded with zeros.
  * @throws `GroupError` for an invalid chunk commitment; {@link ProofError} `PROOF_BOUNDS_INVALID`.
  */
-export function publicSignals(statement: ChunkStatement): bigint[] {
-  const { binding, columns, rowCommitments, commitment } = expectObject(statement, 'statement');
+export function publicSignals(instance: ChunkInstance): bigint[] {
+  const { binding, columns, rowCommitments, commitment } = expectObject(instance, 'instance');
   expectColumns(columns, 2);
   const { x, y } = decodePoint(commitment).toAffine();
   return [

@@ -10,7 +10,7 @@ export type ProofError =
       readonly what: string;
       readonly reason: 'not canonical' | 'not on the curve' | 'not in the subgroup' | 'infinity';
     }
-  /** The verification key is malformed, or would accept any statement. */
+  /** The verification key is malformed, or would accept any public input. */
   | { readonly code: 'PROOF_KEY_INVALID'; readonly reason: 'wrong length' | 'gamma equals delta' }
   /** The bounds of `column` are not signed integers of 64 bits with min ≤ max. */
   | { readonly code: 'PROOF_BOUNDS_INVALID'; readonly column: number }

@@ -1,7 +1,7 @@
 // Zero-knowledge proofs that a Pedersen commitment hides the statistics of
 // committed rows. The composition is our own. Rows are split into chunks with one Groth16 proof each
 // (chunk.ts, groth16.ts), and a Schnorr proof links the chunks' commitments to the bank's
-// (equal-openings.ts). circuits/README.md has the exact statement.
+// (equal-openings.ts). circuits/README.md has the exact relation.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
@@ -143,14 +143,14 @@ function chunksOf({ columns }: ProofSubject, rows: readonly Uint8Array[], contex
   return upTo(pairsOf(columns.length)).flatMap((pair) =>
     upTo(chunkCount(rows.length, 1)).map((chunk) => {
       const from = chunk * CHUNK_ROWS;
-      const statement = {
+      const instance = {
         binding: elementOf(hash('proof-binding', context, uint64(pair), uint64(chunk))),
         columns: [columns[2 * pair]!, columns[2 * pair + 1] ?? NO_COLUMN],
         rowCommitments: rows
           .slice(from, from + CHUNK_ROWS)
           .map((v) => bytesToNumberBE(v.subarray(32 * pair, 32 * pair + 32))),
       };
-      return { pair, from, statement };
+      return { pair, from, instance };
     }),
   );
 }
@@ -195,10 +195,10 @@ export function prepareStatistics(
   });
   const context = contextOf(subject, hashes);
   const seed = keyedHash('proof-nonce', expectBytes(secret, 32, 'secret'), context);
-  const witnesses = chunksOf(subject, hashes, context).map(({ pair, from, statement }, i): ChunkWitness => {
+  const witnesses = chunksOf(subject, hashes, context).map(({ pair, from, instance }, i): ChunkWitness => {
     const own = rows.slice(from, from + CHUNK_ROWS).map((row) => inPair(row, pair));
     const drawn = scalarAt(seed, i);
-    return { ...statement, commitment: encodePoint(commitRows(own, drawn)), rows: own, blinding: drawn };
+    return { ...instance, commitment: encodePoint(commitRows(own, drawn)), rows: own, blinding: drawn };
   });
   const sums = byPair(witnesses, columns.length).map(
     (some) => some.reduce((sum, w) => sum + w.blinding, 0n) % ORDER,
@@ -240,11 +240,11 @@ export function claimsOf(subject: ProofSubject, proof: StatisticsProof): Claim[]
   )
     return null;
   const chunks = chunksOf(subject, proof.rows, contextOf(subject, proof.rows));
-  if (chunks.some(({ statement }) => statement.rowCommitments.some((v) => v === 0n || !isElement(v))))
+  if (chunks.some(({ instance }) => instance.rowCommitments.some((v) => v === 0n || !isElement(v))))
     return null;
   return unlessRefused(() =>
-    chunks.map(({ statement }, i) => ({
-      signals: publicSignals({ ...statement, commitment: proof.commitments[i]! }),
+    chunks.map(({ instance }, i) => ({
+      signals: publicSignals({ ...instance, commitment: proof.commitments[i]! }),
       proof: proof.proofs[i]!,
     })),
   );

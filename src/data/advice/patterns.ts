@@ -1,5 +1,5 @@
 import type { Break } from '../outcome/breaks.js';
-import { compareValues } from '../resolve/claims.js';
+import { compareValues } from '../resolve/field-claims.js';
 import type { Schema } from '../schema/schema.js';
 import { TRANSFORMATIONS } from './transformations.js';
 

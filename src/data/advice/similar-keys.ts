@@ -3,7 +3,7 @@
  * takes these for different records, and under `"absence": "abstain"` it reports no break for either.
  */
 
-import { compareValues } from '../resolve/claims.js';
+import { compareValues } from '../resolve/field-claims.js';
 import { MAX_PAD, type NormaliseStep } from '../schema/field.js';
 import { redactValue } from '../schema/redaction.js';
 import type { Schema } from '../schema/schema.js';

@@ -6,7 +6,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Break, Outcome } from '../outcome/outcome.js';
-import { canonicalClaims, type FieldClaim, supportersOf } from '../resolve/claims.js';
+import { canonicalClaims, type FieldClaim, supportersOf } from '../resolve/field-claims.js';
 import { isAbstention, mayAbstain } from '../schema/field.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';

@@ -3,7 +3,7 @@ import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import type { Entry } from '../records/dataset.js';
 import { listedNames } from '../resolve/bank-names.js';
-import { agree } from '../resolve/claims.js';
+import { agree } from '../resolve/field-claims.js';
 import { isAbstention, mayAbstain } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';

@@ -3,7 +3,7 @@ import { refusalOf } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
-import { canonicalClaims, unresolved } from '../resolve/claims.js';
+import { canonicalClaims, unresolved } from '../resolve/field-claims.js';
 import { type FieldClaim, majority, type Resolution, resolveField } from '../resolve/resolve.js';
 import { type Field, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';

@@ -6,7 +6,13 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import type { Entry } from '../records/dataset.js';
-import { compareValues, decided, type FieldClaim, type Resolution, unresolved } from '../resolve/claims.js';
+import {
+  compareValues,
+  decided,
+  type FieldClaim,
+  type Resolution,
+  unresolved,
+} from '../resolve/field-claims.js';
 import type { Field } from '../schema/field.js';
 import {
   fromFieldValue,

@@ -15,7 +15,7 @@ import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js'
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
-import { agree } from '../resolve/claims.js';
+import { agree } from '../resolve/field-claims.js';
 import { isAbstention } from '../schema/field.js';
 import { keyDigest, recordDigest } from '../schema/record.js';
 import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';

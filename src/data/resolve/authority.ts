@@ -1,5 +1,5 @@
 import { listedNames } from './bank-names.js';
-import { canonicalClaims, decided, type Resolver, unresolved } from './claims.js';
+import { canonicalClaims, decided, type Resolver, unresolved } from './field-claims.js';
 
 /**
  * Returns a rule that takes the value of the first listed bank that claims one. The resolution's `rule` names

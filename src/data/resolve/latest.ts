@@ -1,5 +1,5 @@
 import type { Value } from '../schema/value.js';
-import { canonicalClaims, decided, type Resolver, supportersOf, unresolved } from './claims.js';
+import { canonicalClaims, decided, type Resolver, supportersOf, unresolved } from './field-claims.js';
 
 interface Dated {
   readonly value: Value;

@@ -6,7 +6,7 @@ import {
   type Resolver,
   supportersOf,
   unresolved,
-} from './claims.js';
+} from './field-claims.js';
 
 /** Returns the number of votes that a majority needs: more than half of `holders`, and more than `faults`. */
 export const majorityBound = (holders: number, faults: number): number =>

@@ -6,7 +6,7 @@ import {
   type ResolveContext,
   type Resolver,
   unresolved,
-} from './claims.js';
+} from './field-claims.js';
 import { majority } from './majority.js';
 
 /**

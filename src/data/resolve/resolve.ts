@@ -6,12 +6,12 @@
 
 import type { ResolveRule } from '../schema/field.js';
 import { authority } from './authority.js';
-import type { FieldClaim, Resolution, ResolveContext } from './claims.js';
+import type { FieldClaim, Resolution, ResolveContext } from './field-claims.js';
 import { latest } from './latest.js';
 import { majority } from './majority.js';
 import { median, trimmedMean } from './order-statistics.js';
 
-export type { FieldClaim, Resolution, ResolveContext, Resolver } from './claims.js';
+export type { FieldClaim, Resolution, ResolveContext, Resolver } from './field-claims.js';
 export { authority, latest, majority, median, trimmedMean };
 
 /** The information, besides the claims, that is needed to resolve the fields of one record. */

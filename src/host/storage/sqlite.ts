@@ -13,15 +13,15 @@ export interface Sqlite {
 
 /** A connection to a database. */
 export interface Database {
-  prepare(sql: string): Statement;
+  prepare(sql: string): PreparedQuery;
   exec(sql: string): void;
   close(): void;
 }
 
 type Parameter = number | string | Uint8Array;
 
-/** A prepared statement. By convention, a query names its main column `value`. */
-export interface Statement {
+/** A prepared query. By convention, it names its main column `value`. */
+export interface PreparedQuery {
   get(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown } | undefined;
   all(...values: Parameter[]): { readonly value: unknown }[];
   run(...values: Parameter[]): unknown;

@@ -6,7 +6,7 @@
  * account's opening balance to compare it with a statement.
  */
 
-import { compareValues } from '../../data/resolve/claims.js';
+import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import { otherSide, sharedRow } from './rows.js';

@@ -1,6 +1,6 @@
 /** The form in which two parties compare their rows: only the shared fields, in one orientation and in one order. */
 
-import { compareValues } from '../../data/resolve/claims.js';
+import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
 import { sortRows } from './sort-rows.js';

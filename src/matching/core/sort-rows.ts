@@ -7,7 +7,7 @@
  * with the rows that tie. Nothing is hashed, because a counterparty could choose values whose hashes collide.
  */
 
-import { compareValues } from '../../data/resolve/claims.js';
+import { compareValues } from '../../data/resolve/field-claims.js';
 import { numberOf } from '../../data/schema/integer.js';
 import type { Value } from '../../data/schema/value.js';
 import type { SharedRow } from './types.js';

@@ -4,13 +4,13 @@ import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { fewNames } from '../../report/text/findings.js';
 import type { Side } from '../core/rows.js';
 import type { PairOutcome } from '../core/types.js';
-import type { PartyRun } from './summary.js';
+import type { PartyResults } from './summary.js';
 
 /** The number of rows of each side of a pair that are examined. */
 const MAX_EXAMINED = 100_000;
 
 /** Returns a sentence for each mistake that the results suggest. */
-export function setupHints(rules: MatchingRules, parties: readonly PartyRun[]): string[] {
+export function setupHints(rules: MatchingRules, parties: readonly PartyResults[]): string[] {
   const names = new Set(parties.map(({ name }) => name));
   const inverted = parties.flatMap(({ name, outcomes }) =>
     outcomes

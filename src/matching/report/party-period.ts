@@ -1,6 +1,6 @@
 /** One period of bilateral matching as one party knows it, and the findings that its files show. */
 
-import { compareValues } from '../../data/resolve/claims.js';
+import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';

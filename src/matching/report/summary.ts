@@ -15,7 +15,7 @@ const UNCONFIRMED_NOTE =
   'All rows of an unconfirmed pair count as unpaired. `concordat verify` names those pairs.';
 
 /** A party's rows, and its confirmed results. */
-export interface PartyRun {
+export interface PartyResults {
   readonly name: string;
   readonly adversary: string | null;
   readonly rows: readonly BookRow[];
@@ -37,7 +37,7 @@ export interface MatchingCounts {
 }
 
 /** Counts the matches and rows of all parties. A pair counts as its honest party has it. */
-export function matchingCounts(parties: readonly PartyRun[]): MatchingCounts {
+export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts {
   const perParty = new Map(
     parties.map(({ name, adversary }) => [name, { name, adversary, rows: 0, reconciled: 0 }]),
   );

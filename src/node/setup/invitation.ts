@@ -58,12 +58,12 @@ export function invitationDocument(
   roles: readonly string[],
 ): object {
   const [genesis, ...later] = configurationsUpTo(inForce);
-  const runs = { decisions: config.replication, log: config.replication?.machine };
+  const configured = { decisions: config.replication, log: config.replication?.machine };
   return {
     format: FORMAT,
     version: 1,
     roles,
-    services: SERVICES.filter((service) => runs[service]),
+    services: SERVICES.filter((service) => configured[service]),
     peers: { [config.bank]: config.listen, ...config.peers },
     transport: config.transport,
     epochs: { cron: config.epochs.cron, timezone: config.epochs.timezone },

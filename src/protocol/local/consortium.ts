@@ -51,7 +51,7 @@ export function freshKeys(bls: Bls): BankKeys {
 }
 
 /**
- * Returns 32 bytes of the platform's cryptographic randomness. Only the host of a run may call this, never
+ * Returns 32 bytes of the platform's cryptographic randomness. Only the host of a dry run may call this, never
  * the core.
  */
 export function freshBytes(): Uint8Array {

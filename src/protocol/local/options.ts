@@ -57,7 +57,7 @@ export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions
    * node: as many records as always fit into one dispersal.
    */
   readonly disclosureRateLimit?: number;
-  /** Called with a short description of each stage of the run. */
+  /** Called with a short description of each stage of the dry run. */
   readonly onProgress?: (text: string) => void;
 }
 
@@ -103,13 +103,13 @@ export type DatasetsByBank<S extends Schema = Schema> =
     }[];
 
 /** The options of a dry run on given datasets. `reconcile` accepts some of them, and the command line all. */
-export interface LocalRunOptions extends DryRunOptions {
+export interface DatasetsOptions extends DryRunOptions {
   /** The schema of all datasets. A dataset whose schema has another digest is refused. */
   readonly schema: Schema;
   /** The records of each bank. */
   readonly datasets: DatasetsByBank;
   /**
-   * Determines the keys and the order of messages, so that the run can be repeated. Anyone who knows the seed can forge the seal.
+   * Determines the keys and the order of messages, so that the dry run can be repeated. Anyone who knows the seed can forge the seal.
    * Without a seed, both come from the platform's cryptographic randomness.
    */
   readonly seed?: number;
@@ -120,8 +120,8 @@ export interface LocalRunOptions extends DryRunOptions {
   readonly reportOf?: string;
 }
 
-/** The names of all {@link LocalRunOptions}. */
-export const LOCAL_RUN_OPTIONS: Readonly<Record<keyof LocalRunOptions, true | 'internal'>> = {
+/** The names of all {@link DatasetsOptions}. */
+export const DATASETS_OPTIONS: Readonly<Record<keyof DatasetsOptions, true | 'internal'>> = {
   schema: true,
   datasets: true,
   seed: true,
@@ -162,7 +162,7 @@ const MAX_PERIODS = 100;
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `DATASET_ROW_INVALID`, `DATASET_DUPLICATE_KEY`; the reason of `signal`
  */
 export async function setUpReconcile(
-  options: LocalRunOptions,
+  options: DatasetsOptions,
   signal?: AbortSignal,
 ): Promise<DryRunSetup & { readonly banks: readonly BankDataset[] }> {
   const { schema, datasets = {}, seed = null, reportOf = null } = options;
@@ -256,14 +256,16 @@ export function bankIndexOf(banks: readonly BankDataset[], id: string, option: s
 
 /**
  * Validates the options that all dry runs share.
- * @param run.epochs the datasets of all banks for each epoch, from which the default OPRF limits follow
+ * @param given.epochs the datasets of all banks for each epoch, from which the default OPRF limits follow
  * @throws `OPTION_INVALID`
  */
 export async function setUpDryRun(
   options: DryRunOptions,
-  run: Pick<DryRunSetup, 'schema' | 'faults' | 'seed'> & { readonly epochs: readonly (readonly Dataset[])[] },
+  given: Pick<DryRunSetup, 'schema' | 'faults' | 'seed'> & {
+    readonly epochs: readonly (readonly Dataset[])[];
+  },
 ): Promise<DryRunSetup> {
-  const { schema, faults, seed, epochs } = run;
+  const { schema, faults, seed, epochs } = given;
   const { profile = 'shared', disclosureRateLimit, onProgress } = options;
   // Proofs are about totals, so requiring proofs implies aggregate statistics.
   const implied = options.proofs === 'required' ? 'aggregate' : defaultStatistics(profile);

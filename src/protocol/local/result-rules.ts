@@ -24,7 +24,7 @@ export interface ResultRules extends CustomRules {
    *
    * Its author must then limit the influence of f Byzantine banks as the built-in rules do, and return a
    * `root` that commits to everything decided, because banks sign only that root. An exception from it ends
-   * the run.
+   * the dry run.
    */
   readonly reconcile?: Reconcile;
 }

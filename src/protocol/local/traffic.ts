@@ -12,7 +12,7 @@ export interface Volume {
 }
 
 /**
- * The traffic of a run, in message bytes without transport headers. Every transmission counts, including
+ * The traffic of a dry run, in message bytes without transport headers. Every transmission counts, including
  * retransmissions and duplicates. A message that was lost or is still in flight appears in `sent` but not in
  * `received`.
  *

@@ -257,26 +257,26 @@ export class DecisionHost {
    * question proposes it to the other banks.
    * @throws {@link DecisionHostError}, `DecisionError`, `LogError`
    */
-  vote(ballot: VoteOptions): Promise<HostedDecision> {
-    return this.#request((steps) => this.#vote(ballot, steps));
+  vote(vote: VoteOptions): Promise<HostedDecision> {
+    return this.#request((steps) => this.#vote(vote, steps));
   }
 
-  #vote(ballot: VoteOptions, steps: Step[]): HostedDecision {
-    const { id, subject, choice, reason = '' } = ballot;
+  #vote(vote: VoteOptions, steps: Step[]): HostedDecision {
+    const { id, subject, choice, reason = '' } = vote;
     const bound = this.#withId(id).filter(({ sender }) => sender === null);
     const known = bound.find(({ terms }) => terms.subject === subject);
     if (!known && bound.length > 0)
       throw hostError({ code: 'DECISION_ID_USED', id }, `"${id}" is already the id of another question`);
-    if (!known && this.#isLost && ballot.neverVoted !== true)
+    if (!known && this.#isLost && vote.neverVoted !== true)
       throw hostError(
         { code: 'DECISION_VOTES_LOST', id },
         `this bank has lost the log of its votes, and a second vote could prove it faulty; if it has never voted on "${id}", vote with neverVoted`,
       );
     const question = known ?? this.#question(id, subject);
     const { attempt: last, certificate, votes } = question.decision.result;
-    const { attempt = question.invited } = ballot;
+    const { attempt = question.invited } = vote;
     const own = votes.find((vote) => vote.bank === this.#voter.bank);
-    const isRepeated = own?.choice === choice && (ballot.attempt ?? Math.max(attempt, last)) === last;
+    const isRepeated = own?.choice === choice && (vote.attempt ?? Math.max(attempt, last)) === last;
     if (!certificate && !isRepeated) {
       if (attempt <= last && last > 0)
         throw hostError(

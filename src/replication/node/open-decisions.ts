@@ -43,7 +43,7 @@ export interface DecisionsHandle {
    * @throws `DECISION_INVALID`, `DECISION_ID_USED`, `DECISION_ALREADY_VOTED`, `DECISION_VOTES_LOST`,
    * `DECISIONS_CLOSED`
    */
-  vote(ballot: VoteOptions): Promise<HostedDecision>;
+  vote(vote: VoteOptions): Promise<HostedDecision>;
   /**
    * Returns the state of a decision, or null for an unknown id. If banks have proposed several subjects under
    * the id, it prefers the certified one, and next the one that this bank has voted on.

@@ -327,7 +327,7 @@ function exportAudit({ access, query }: Call): HttpResponse {
   return ok(runningReplica(access).exportAudit(integerParameter(query, 'from', 0, Number.MAX_SAFE_INTEGER)));
 }
 
-const ballotShape = v.strictObject({
+const voteShape = v.strictObject({
   id: v.string(),
   subject: v.string(),
   choice: v.picklist(DECISION_CHOICES),
@@ -367,15 +367,15 @@ export const decidedEarlier = (
 ): NodeDecision | undefined => earlierDecisions.find(({ result }) => result.terms.id === id);
 
 /** Casts the bank's vote, unless an earlier manifest has decided a question with that id. */
-export async function castVote(access: ReplicationAccess, ballot: VoteOptions): Promise<HostedDecision> {
-  if (decidedEarlier(access, ballot.id))
-    refuse('DECISION_ID_USED', `"${ballot.id}" was decided under an earlier manifest`);
-  return access.decisions.vote(ballot);
+export async function castVote(access: ReplicationAccess, vote: VoteOptions): Promise<HostedDecision> {
+  if (decidedEarlier(access, vote.id))
+    refuse('DECISION_ID_USED', `"${vote.id}" was decided under an earlier manifest`);
+  return access.decisions.vote(vote);
 }
 
 async function vote({ access, request }: Call): Promise<HttpResponse> {
-  const ballot = await readBody(request, ballotShape);
-  return ok(decisionJson({ manifest: access.manifest, result: await castVote(access, ballot) }));
+  const vote = await readBody(request, voteShape);
+  return ok(decisionJson({ manifest: access.manifest, result: await castVote(access, vote) }));
 }
 
 async function findDecision({ access, name: id }: Call): Promise<NodeDecision> {

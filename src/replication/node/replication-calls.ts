@@ -37,7 +37,7 @@ export function logCalls(current: () => ReplicationAccess): LogCalls {
 /** Returns the `decisions` of a bank. */
 export function decisionCalls(current: () => ReplicationAccess): Omit<DecisionsHandle, 'close'> {
   return {
-    vote: async (ballot) => castVote(current(), ballot),
+    vote: async (vote) => castVote(current(), vote),
     async get(id) {
       const access = current();
       return decidedEarlier(access, id)?.result ?? access.decisions.get(id);

@@ -10,12 +10,12 @@ import { statisticsReport, statisticsWithheld } from '../model/statistics-report
 import { evidenceInWords } from '../text/bank-words.js';
 import { differingInWords, NO_FINDINGS, type ResultSummary } from '../text/findings.js';
 import { overviewOfSeal } from '../text/overview.js';
+import { parametersTable } from './dry-run-tables.js';
 import { figureMarkup, keysFigure } from './figures.js';
 import { DRY_RUN_NOTE, firstScreen } from './first-screen.js';
 import { type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
 import { resultSections, shownResultOf, statisticsSections } from './result-sections.js';
-import { parametersTable } from './run-tables.js';
 import { dataTable } from './table.js';
 
 /** A sealed result as one bank holds it, with its rows and breaks in readable form. */

@@ -6,12 +6,7 @@ import type { Report, Timeline } from '../model/report.js';
 import { suspicionInWords } from '../text/bank-words.js';
 import { differingKeysByBank, type Findings } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
-import { overviewOfRun } from '../text/overview.js';
-import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
-import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
-import { bulletList, type Html, html } from './html.js';
-import { pageShell, type Section } from './page-shell.js';
-import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
+import { overviewOfDryRun } from '../text/overview.js';
 import {
   banksTable,
   byzantineNote,
@@ -19,7 +14,12 @@ import {
   oprfTable,
   parametersTable,
   proofsTable,
-} from './run-tables.js';
+} from './dry-run-tables.js';
+import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
+import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
+import { bulletList, type Html, html } from './html.js';
+import { pageShell, type Section } from './page-shell.js';
+import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
 /** The contents of the page of a dry run. */
@@ -92,7 +92,7 @@ export function reportPage(page: ReportPage): string {
     title,
     summary: report,
     findings,
-    overview: overviewOfRun(report, findings, page.isSimulation ? 'simulate' : 'reconcile'),
+    overview: overviewOfDryRun(report, findings, page.isSimulation ? 'simulate' : 'reconcile'),
     // Naive broadcast has neither keys nor a seal.
     origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
     assurance: report.invariantsChecked ? 'all guarantees held' : null,

@@ -9,9 +9,9 @@ import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { ResultSummary } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
 import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
+import { statisticsTable } from './dry-run-tables.js';
 import { html } from './html.js';
 import type { Section } from './page-shell.js';
-import { statisticsTable } from './run-tables.js';
 import { totalsTables } from './totals.js';
 
 /** The parts of a result that every result page shows, whether a dry run or a node computed it. */

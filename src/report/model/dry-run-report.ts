@@ -35,7 +35,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
 }
 
 /** A dry run that has ended, with or without the simulator. */
-export interface FinishedRun {
+export interface FinishedDryRun {
   readonly setup: DryRunSetup;
   readonly consortium: Consortium;
   /** The record of the last epoch. */
@@ -57,9 +57,9 @@ export const wallClock = (): number => globalThis.performance.now();
  * Returns the report of a run, with null in place of everything that only the simulator measures.
  * @param byEpoch the figures of all epochs; by default those of the last one alone
  */
-export function dryRunReport(run: FinishedRun, byEpoch?: readonly EpochReport[]): Report {
-  const { setup, last, adversaries } = run;
-  const { manifest } = run.consortium;
+export function dryRunReport(finished: FinishedDryRun, byEpoch?: readonly EpochReport[]): Report {
+  const { setup, last, adversaries } = finished;
+  const { manifest } = finished.consortium;
   const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));
   const epochs = byEpoch ?? [epochReport(last, manifest, honest)];
   const { epoch: _, ...figures } = epochs.at(-1)!;
@@ -77,12 +77,12 @@ export function dryRunReport(run: FinishedRun, byEpoch?: readonly EpochReport[])
     invariantsChecked: false,
     violations: [],
     naive: null,
-    perBank: bankReports(run, honest),
+    perBank: bankReports(finished, honest),
     byEpoch: epochs,
     cryptography: cryptographyOf(setup.suite),
-    network: run.network,
+    network: finished.network,
     parameters: setup.parameters,
-    durationMs: Math.round(wallClock() - run.startedAt),
+    durationMs: Math.round(wallClock() - finished.startedAt),
   };
 }
 
@@ -95,7 +95,7 @@ export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryp
 }
 
 function bankReports(
-  { setup, consortium, last, adversaries }: FinishedRun,
+  { setup, consortium, last, adversaries }: FinishedDryRun,
   honest: readonly number[],
 ): BankReport[] {
   const { manifest } = consortium;
@@ -138,9 +138,13 @@ function bankReports(
 }
 
 /** Returns the full result of a dry run: the report, the details, and the documents for verification. */
-export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeline | null): ReconcileOutcome {
-  const { setup, last, adversaries } = run;
-  const { manifest, secrets } = run.consortium;
+export function dryRunOutcome(
+  finished: FinishedDryRun,
+  report: Report,
+  timeline: Timeline | null,
+): ReconcileOutcome {
+  const { setup, last, adversaries } = finished;
+  const { manifest, secrets } = finished.consortium;
   const sealed = last.sealed.find((output, bank) => output?.outcome && !adversaries.has(bank));
   return {
     report,
@@ -152,13 +156,13 @@ export function dryRunOutcome(run: FinishedRun, report: Report, timeline: Timeli
         ? signRoot(manifest, output.seal, bank, secrets[bank]!, setup.suite)
         : [],
     ),
-    ...dryRunDetails(run, timeline),
+    ...dryRunDetails(finished, timeline),
   };
 }
 
 /** Returns the breaks and explanations of the last epoch. They are empty if no agreement was reached. */
 export function dryRunDetails(
-  { setup, consortium, last, adversaries }: FinishedRun,
+  { setup, consortium, last, adversaries }: FinishedDryRun,
   timeline: Timeline | null,
 ): OutcomeDetails {
   const { schema, reportOf = null } = setup;

@@ -1,22 +1,29 @@
 import { expectKnownOptions } from '../../data/option-error.js';
-import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../protocol/local/local-run.js';
-import { LOCAL_RUN_OPTIONS, type LocalRunOptions, setUpReconcile } from '../../protocol/local/options.js';
+import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../protocol/local/options.js';
+import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../protocol/local/run-locally.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 
 /**
  * Runs one epoch among honest banks, as `reconcile` does, and returns the full report that the command line prints.
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
  */
-export async function dryRun(options: LocalRunOptions): Promise<ReconcileOutcome> {
-  expectKnownOptions(options, LOCAL_RUN_OPTIONS);
+export async function dryRun(options: DatasetsOptions): Promise<ReconcileOutcome> {
+  expectKnownOptions(options, DATASETS_OPTIONS);
   const setup = await setUpReconcile(options);
   const startedAt = wallClock();
   const { consortium, record } = await runLocally(setup, setup.banks, {
     clock: wallClock,
     onProgress: (progress) => setup.onProgress?.(describeProgress(progress)),
   });
-  const run = { setup, consortium, last: record, adversaries: new Map(), network: LOCAL_NETWORK, startedAt };
-  return dryRunOutcome(run, dryRunReport(run), null);
+  const finished = {
+    setup,
+    consortium,
+    last: record,
+    adversaries: new Map(),
+    network: LOCAL_NETWORK,
+    startedAt,
+  };
+  return dryRunOutcome(finished, dryRunReport(finished), null);
 }
 
 function describeProgress({ stage, banks, messages }: ReconcileProgress): string {

@@ -54,7 +54,7 @@ import {
   ratio,
 } from '../text/numbers.js';
 import { comparedWithOprf, oprfFacts } from '../text/oprf-words.js';
-import { overviewOfRun } from '../text/overview.js';
+import { overviewOfDryRun } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
@@ -77,7 +77,7 @@ export function summarise(
     '',
     ...headline(report, title, paint, findings),
     '',
-    ...overviewLines(overviewOfRun(report, findings, 'reconcile'), paint),
+    ...overviewLines(overviewOfDryRun(report, findings, 'reconcile'), paint),
     '',
     paint.dim(`  ${'─'.repeat(PAGE_WIDTH - 2)}`),
     '',
@@ -118,7 +118,7 @@ export function summariseSimulation(
   const hasNote = report.protocol !== 'naive' && report.perBank.some(isAttacker);
   const blocks = [
     headline(report, 'Simulation', paint, findings),
-    overviewLines(overviewOfRun(report, findings, 'simulate'), paint),
+    overviewLines(overviewOfDryRun(report, findings, 'simulate'), paint),
     [
       ...bankTable(report, findings, FINAL_STATE_COLUMNS, paint),
       ...(hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : []),

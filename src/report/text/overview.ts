@@ -7,7 +7,7 @@ import { evidenceOf, excessInWords, isAttacker, STATE_WORD, shownState } from '.
 import { differingKeysByBank, type Findings, fewNames, isSound, MAX_NAMED_BANKS } from './findings.js';
 import { byteSize, comparedWith, counted, grouped } from './numbers.js';
 
-/** The answer to one question about a run. */
+/** The answer to one question about a dry run. */
 export interface Answer {
   /** The subject in one word, such as `Attack`. */
   readonly topic: string;
@@ -16,17 +16,17 @@ export interface Answer {
   readonly tone: 'good' | 'odd' | 'bad' | 'plain';
   /** The result root in hex, if the headline refers to one. */
   readonly root?: string;
-  /** The sizes to draw as bars on one linear scale. The first is that of the run itself. */
+  /** The sizes to draw as bars on one linear scale. The first is that of the dry run itself. */
   readonly bars?: readonly { readonly name: string; readonly bytes: number }[];
   /** Whole sentences that explain the headline. */
   readonly details: readonly string[];
 }
 
-/** The command that made a run, which decides the options that an answer names. */
-export type RunCommand = 'reconcile' | 'simulate';
+/** The command that made a dry run, which decides the options that an answer names. */
+export type DryRunCommand = 'reconcile' | 'simulate';
 
 /** Returns the answers on the attack, the agreement and the bytes of a dry run. */
-export function overviewOfRun(report: Report, findings: Findings, command: RunCommand): Answer[] {
+export function overviewOfDryRun(report: Report, findings: Findings, command: DryRunCommand): Answer[] {
   return [attackAnswer(report, findings, command), agreementAnswer(report, command), bytesAnswer(report)];
 }
 
@@ -82,7 +82,7 @@ function subjectOf(names: readonly string[], banks: number): string {
 /** The most strategies that are described. The table of banks names the others. */
 const MAX_STRATEGIES = 4;
 
-function attackAnswer(report: Report, findings: Findings, command: RunCommand): Answer {
+function attackAnswer(report: Report, findings: Findings, command: DryRunCommand): Answer {
   const attackers = report.perBank.filter(isAttacker);
   if (attackers.length === 0)
     return {
@@ -125,8 +125,8 @@ function unusedStrategiesInWords(report: Report): string[] {
   return [`No bank ran ${names}, because each Byzantine bank runs one strategy. Add banks with -n.`];
 }
 
-/** Names the options that add an attacker to a run that has none. */
-function howToAttack(report: Report, command: RunCommand): string {
+/** Names the options that add an attacker to a dry run that has none. */
+function howToAttack(report: Report, command: DryRunCommand): string {
   if (command === 'reconcile') return 'Add one with --adversary BANK=falsify.';
   if (namedStrategies(report).length > 0)
     return '--adversary had no effect, because the number of Byzantine banks is 0. Set it with -f or --actual-faults.';
@@ -140,7 +140,7 @@ function fateOf(bank: BankReport, keys: number): string {
   if (bank.state === 'faulty') return `It is proven faulty: it ${evidenceOf(bank)}`;
   if (keys > 0) return `It was outvoted on ${counted(keys, 'key')}`;
   const state = shownState(bank, keys);
-  // A strategy for leaders does nothing in a run in which its bank never leads.
+  // A strategy for leaders does nothing in a dry run in which its bank never leads.
   const reason = state === 'not-caught' ? ': it left no proof, or had no chance to attack' : '';
   return `Its final state is “${STATE_WORD[state]}”${reason}`;
 }
@@ -154,7 +154,7 @@ function fatesOf(group: readonly BankReport[], differing: ReadonlyMap<string, nu
   return `Their final states: ${counts.join(', ')}`;
 }
 
-function agreementAnswer(report: Report, command: RunCommand): Answer {
+function agreementAnswer(report: Report, command: DryRunCommand): Answer {
   const honest = report.perBank.filter((bank) => !isAttacker(bank));
   // Without a simulated attacker, nobody knows whether the banks behind real files are honest.
   const noun = honest.length < report.perBank.length || command === 'simulate' ? 'honest bank' : 'bank';
@@ -192,7 +192,7 @@ function disagreementOf(honest: readonly BankReport[], noun: string): string {
 }
 
 /** Says on how many keys the reconcile function ran. Naive broadcast does not call it. */
-function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, command: RunCommand): string[] {
+function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, command: DryRunCommand): string[] {
   if (protocol === 'naive') return [];
   const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
   if (reconcileCalls > 0) {
@@ -205,7 +205,7 @@ function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, comma
   return [`${ran}, because none was disputed.`, ...hint];
 }
 
-/** Compares the bytes with naive broadcast. A run that failed achieved nothing, so it is not compared. */
+/** Compares the bytes with naive broadcast. A dry run that failed achieved nothing, so it is not compared. */
 function bytesAnswer(report: Report): Answer {
   const { naive, epochs, protocol } = report;
   // The epoch's bytes alone would overstate the saving under the private profile.

@@ -13,9 +13,9 @@ import type { TraceEvent } from '../network/trace.js';
 import {
   NO_EFFECTS,
   type NodeEffects,
-  type RunEnd,
   SILENT_NODE,
   type SimNode,
+  type StopReason,
   World,
 } from '../network/world.js';
 import { NaiveMessages } from './naive-messages.js';
@@ -56,8 +56,8 @@ export interface NaiveResult {
   readonly rounds: number;
   /** The simulated time of the last event, in milliseconds. */
   readonly timeMs: number;
-  /** `quiet` if the run ended by itself, or `events` if it reached the event limit. */
-  readonly end: RunEnd;
+  /** `quiet` if the simulation ended by itself, or `events` if it reached the event limit. */
+  readonly end: StopReason;
 }
 
 /** The event limit, far above what the largest consortium needs. */

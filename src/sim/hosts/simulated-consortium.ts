@@ -34,7 +34,7 @@ import { InvariantChecker } from '../invariants/invariant-checker.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
-import { type NodeEffects, observeNode, type RunLimits, World } from '../network/world.js';
+import { type NodeEffects, observeNode, World, type WorldLimits } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
 import { OprfRounds } from './oprf-rounds.js';
@@ -409,7 +409,7 @@ export class SimulatedConsortium {
   }
 
   /** Processes events within these limits, and tells the checker if there are too many. */
-  #runWorld(limits: Omit<RunLimits, 'maxEvents'>): void {
+  #runWorld(limits: Omit<WorldLimits, 'maxEvents'>): void {
     const maxEvents = MAX_EVENTS_PER_PAIR * this.#nodes.length ** 2;
     if (this.#world.run({ ...limits, maxEvents }) === 'events') this.checker.onEventLimit(maxEvents);
   }

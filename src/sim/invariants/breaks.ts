@@ -54,7 +54,7 @@ export function checkBreaks(
     const standing = classifyColumn(row.column, facts);
     const subject = { facts, request, row, standing, truth: keys.get(key), values: decided.get(key), breaks };
     const found = unreportedDifferences(subject);
-    for (const each of breaks) found.push(...falseStatements(subject, each));
+    for (const each of breaks) found.push(...falsehoods(subject, each));
     for (const fault of found) faults.push(`${fault} (row ${id})`);
   }
   for (const id of byRow.keys()) faults.push(`reports a break that is not in the table (row ${id})`);
@@ -133,7 +133,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
 }
 
 /** Describes each false statement in a break. */
-function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sides }: Break): string[] {
+function falsehoods(subject: RowUnderCheck, { about, field, dissenters, sides }: Break): string[] {
   const { facts, request, row, values } = subject;
   const faults: string[] = [];
   const listed = sides.reduce((count, { banks }) => count + banks.length, 0);

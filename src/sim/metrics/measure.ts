@@ -4,7 +4,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { type OutcomeRow, type Result, sortedRows } from '../../data/outcome/result.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { agree } from '../../data/resolve/claims.js';
+import { agree } from '../../data/resolve/field-claims.js';
 import { encodeRecord, keyDigest, partialRecordCodec } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';

@@ -39,7 +39,7 @@ export function formatTraceEvent(event: TraceEvent): string {
 }
 
 /**
- * A hash chain over all events of a run. Two runs have the same digest only if they had the same events with
+ * A hash chain over all events of a simulation. Two simulations have the same digest only if they had the same events with
  * the same bytes.
  */
 export class TraceDigest {

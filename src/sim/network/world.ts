@@ -3,7 +3,7 @@
  *
  * This folder knows nothing about the protocols that run on it. `World` owns the clock, the timers and the
  * event queue. `Network` decides when each transmission arrives, `presets.ts` has ready-made network models,
- * and `trace.ts` describes the events of a run.
+ * and `trace.ts` describes the events of a simulation.
  */
 
 import { EventQueue } from '../../consortium/machine/event-queue.js';
@@ -98,8 +98,8 @@ export interface WorldOptions {
 }
 
 /** The conditions that end {@link World.run}. The first one that is met applies. */
-export interface RunLimits {
-  /** Ends the run by returning true. It is called before every event. */
+export interface WorldLimits {
+  /** Ends the simulation by returning true. It is called before every event. */
   readonly until?: () => boolean;
   /** The last simulated time at which an event may happen, in milliseconds. */
   readonly maxTimeMs: number;
@@ -108,10 +108,10 @@ export interface RunLimits {
 }
 
 /**
- * The reason why a run ended: `until` returned true (`done`), no events are left (`quiet`), or a limit was
+ * The reason why a simulation ended: `until` returned true (`done`), no events are left (`quiet`), or a limit was
  * reached (`time`, `events`).
  */
-export type RunEnd = 'done' | 'quiet' | 'time' | 'events';
+export type StopReason = 'done' | 'quiet' | 'time' | 'events';
 
 interface Packet {
   readonly from: number;
@@ -262,7 +262,7 @@ export class World {
    * Processes events until a limit is reached. A later call continues from there.
    * @throws {@link WorldError}, or any error that a node throws
    */
-  run({ until, maxTimeMs, maxEvents }: RunLimits): RunEnd {
+  run({ until, maxTimeMs, maxEvents }: WorldLimits): StopReason {
     for (let events = 0; ; ) {
       if (until?.()) return 'done';
       const at = this.#queue.nextAt;

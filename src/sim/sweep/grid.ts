@@ -8,8 +8,8 @@ import { choiceOption, expectKnownOptions, integerOption, optionError } from '..
 import type { SweepPoint } from '../../report/model/sweep.js';
 import { counted } from '../../report/text/numbers.js';
 import { type AdversaryName, resolveAdversary } from '../adversaries/adversaries.js';
-import { checkDataOptions } from '../run/generated-run.js';
-import { booleanOption } from '../run/run.js';
+import { checkDataOptions } from '../simulate/generated-plan.js';
+import { booleanOption } from '../simulate/measured-consortium.js';
 
 /**
  * The options of {@link sweep}. Every combination of the values in the lists is run.
@@ -29,11 +29,11 @@ export interface SweepOptions {
   readonly profile?: readonly ('shared' | 'private')[];
   /** The strategies; `['none']` by default. Each gets runs of its own, in which f banks follow it. */
   readonly adversary?: readonly (AdversaryName | 'none')[];
-  /** Determines the data, the keys, the network and the adversaries' choices in every run; 1 by default. */
+  /** Determines the data, the keys, the network and the adversaries' choices in every simulation; 1 by default. */
   readonly seed?: number;
   /** Runs the grid even if it is estimated to take more than ten minutes of processor time. */
   readonly force?: boolean;
-  /** Called before the first run and after each run, with the numbers of finished runs and of all runs. */
+  /** Called before the first simulation and after each, with the numbers of finished and of all simulations. */
   readonly onProgress?: (done: number, total: number) => void;
 }
 

@@ -3,8 +3,8 @@ import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
 import { BaselineCounter } from '../baseline/baseline-counter.js';
 import { TruthCache } from '../datasets/generate.js';
 import { lowerBounds } from '../metrics/measure.js';
-import { planGeneratedRun } from '../run/generated-run.js';
-import { runConsortium } from '../run/run.js';
+import { planOnGeneratedData } from '../simulate/generated-plan.js';
+import { runConsortium } from '../simulate/measured-consortium.js';
 
 /**
  * Measures points of a sweep, and keeps what the next point can use again: the banks' keys, the generated table and
@@ -21,7 +21,7 @@ export class PointRunner {
   async measure(point: SweepPoint): Promise<SweepRow> {
     const { adversary, ...settings } = point;
     const adversaries = adversary === 'none' ? [] : [adversary];
-    const plan = await planGeneratedRun({ ...settings, adversaries, seed: this.seed }, this.#truths);
+    const plan = await planOnGeneratedData({ ...settings, adversaries, seed: this.seed }, this.#truths);
     const { report, last } = runConsortium({
       ...plan,
       baseline: false,

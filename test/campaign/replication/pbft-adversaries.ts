@@ -7,17 +7,17 @@ import { frameEngineMessage } from '../../../src/replication/core/log/messages.j
 import { isSignedByQuorum } from '../../../src/replication/core/pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from '../../../src/replication/core/pbft/context.js';
 import {
-  type ClaimProofs,
   messageCodec,
   type PbftMessage,
   type PbftNewView,
-  type SignedClaims,
-  type ViewChangeClaims,
+  type SignedSummary,
+  type SummaryProofs,
+  type ViewChangeSummary,
 } from '../../../src/replication/core/pbft/messages.js';
 import {
-  claimsOf,
   NULL_REQUEST,
   newViewStatement,
+  summaryOf,
   viewChangeStatement,
 } from '../../../src/replication/core/pbft/new-view.js';
 import { pbft } from '../../../src/replication/core/pbft/pbft.js';
@@ -83,8 +83,8 @@ class PbftForger {
     };
   }
 
-  report(replica: number, view: number, claims: ViewChangeClaims): SignedClaims {
-    return { ...claims, replica, signature: this.signature(replica, viewChangeStatement(view, claims)) };
+  report(replica: number, view: number, summary: ViewChangeSummary): SignedSummary {
+    return { ...summary, replica, signature: this.signature(replica, viewChangeStatement(view, summary)) };
   }
 }
 
@@ -154,12 +154,12 @@ const falseViewChange = pbftAdversary((forger, { index, random }) =>
       proofs: { checkpoint },
     } = message;
     const next = { view: view - 1, index: (checkpoint?.index ?? 0) + 1, digest: digestOf(NULL_REQUEST) };
-    const proofs = random.pick<ClaimProofs>([
+    const proofs = random.pick<SummaryProofs>([
       { checkpoint: null, prepared: [] },
       { checkpoint, prepared: [forger.certificate({ ...next, kind: 'prepare' })] },
       { checkpoint: forger.certificate({ ...next, kind: 'checkpoint', view: 0 }), prepared: [] },
     ]);
-    return [{ ...message, proofs, signature: forger.report(index, view, claimsOf(proofs)).signature }];
+    return [{ ...message, proofs, signature: forger.report(index, view, summaryOf(proofs)).signature }];
   }),
 );
 

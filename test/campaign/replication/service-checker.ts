@@ -43,7 +43,7 @@ function forwardedIn(frame: Uint8Array): readonly SignedBatch[] {
 }
 
 /** The parts of a run that a {@link ServiceChecker} observes. */
-interface ObservedRun {
+interface ObservedSimulation {
   readonly violations: string[];
   readonly honest: ReadonlyMap<number, ReplicaNode>;
   now(): number;
@@ -79,7 +79,7 @@ export class ServiceChecker extends EngineChecker {
     private readonly scenario: ReplicationScenario,
     engine: CampaignEngine,
     keys: Pick<Authenticator, 'verify'>,
-    private readonly run: ObservedRun,
+    private readonly run: ObservedSimulation,
   ) {
     super(scenario, engine, keys, run.violations);
     // Raft has no leader in view 0, and the outcome of its elections is random.

@@ -4,7 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
-import { openSource, readSource, statementSchema } from '../../../src/sources/index.js';
+import { bankStatementSchema, openSource, readSource } from '../../../src/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -30,7 +30,7 @@ async function read(text: string) {
   return { rows, notices: source.notices.join('\n') };
 }
 async function records(name: string, text: string) {
-  const { dataset } = await readSource(parseSchema(statementSchema(name)), await open(text));
+  const { dataset } = await readSource(parseSchema(bankStatementSchema(name)), await open(text));
   return dataset.entries.map(({ values }) => values);
 }
 const bare = (entry: string, closing = 'C260302EUR1,') =>

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import { statementSchema } from '../../../src/sources/index.js';
+import { bankStatementSchema } from '../../../src/sources/index.js';
 import { concordat, ROOT } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -14,14 +14,14 @@ async function reconcile(schema: object, ...args: string[]) {
 }
 
 describe('a ledger export with the dialect of the guide', () => {
-  const guide = readFileSync(`${ROOT}/docs/guides/statements.md`, 'utf8');
+  const guide = readFileSync(`${ROOT}/docs/guides/bank-statements.md`, 'utf8');
   const fee = '2026-01-02,fee,-0.25\n';
   const ledger = `Date,Text,Amount\n${fee}2026-01-02,b,-34.5\n2026-01-02,c,0.001\n2025-12-31,a,1234.567\n${fee}`;
 
   function compare(text: string, statement: string) {
     folder.write('ledger.dialect.json', /```json\n(\{ "skipLines".*?)```/s.exec(guide)![1]!);
     const files = [folder.write('ledger.csv', text), `${ROOT}/examples/statements/${statement}`];
-    return reconcile(statementSchema('statement-by-amount'), '--max-breaks', '0', ...files);
+    return reconcile(bankStatementSchema('statement-by-amount'), '--max-breaks', '0', ...files);
   }
 
   it('agrees with a camt.053 statement', async () => {

@@ -4,7 +4,7 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
-import { defineDialect, readCsv, statementSchema } from '../../../src/sources/index.js';
+import { bankStatementSchema, defineDialect, readCsv } from '../../../src/sources/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -126,7 +126,7 @@ describe('rows are chosen', () => {
       asOf: 1,
       where: ['reversal = false'],
     };
-    const manifest = { schema: parseSchema(statementSchema('statement')) } as Manifest;
+    const manifest = { schema: parseSchema(bankStatementSchema('statement')) } as Manifest;
     const size = async (timezone: string) =>
       (
         await readRecords(

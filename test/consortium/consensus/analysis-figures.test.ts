@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
-import { measureRun, RUNS } from '../../../tools/measurements/simulated-runs.js';
+import { CASES, measureCase } from '../../../tools/measurements/simulation-cases.js';
 import { textOf } from '../../package/documents.js';
 
 describe('docs/generated/measurements.md', () => {
   const lines = textOf('docs/generated/measurements.md').split('\n');
-  const quickRuns = RUNS.filter(({ banks, profile }) => banks === 4 && profile !== 'private');
+  const quickRuns = CASES.filter(({ banks, profile }) => banks === 4 && profile !== 'private');
 
   it.each(quickRuns)('has the figures of the run %j', async (options) => {
-    const cells = await measureRun(options);
+    const cells = await measureCase(options);
     const row = lines.find((line) => line.startsWith(`| ${cells[0]} |`));
     expect(row, 'run `npm run measure -- simulations`').toBe(`| ${cells.join(' | ')} |`);
   });

@@ -4,7 +4,7 @@ import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { defaultProvingTime, type ProofTerms } from '../../../src/consortium/manifest/proof-terms.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { totalsWithheldByProofs } from '../../../src/report/model/proofs-report.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { LEDGER } from '../../protocol/fixtures/network.js';
 import { otherKey, proving } from '../../protocol/statistics/proving-fixture.js';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { canonicalClaims, compareValues } from '../../../src/data/resolve/claims.js';
+import { canonicalClaims, compareValues } from '../../../src/data/resolve/field-claims.js';
 import { authority, latest, majority, median, trimmedMean } from '../../../src/data/resolve/resolve.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { claim, context, decidedBy, greatest, least } from './resolve-fixture.js';

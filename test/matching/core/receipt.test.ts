@@ -16,7 +16,7 @@ import { resultStatement } from '../../../src/matching/core/pair/result.js';
 import type { CoSignedPair } from '../../../src/matching/core/pair/session.js';
 import { statementOf } from '../../../src/matching/core/period/pairs.js';
 import { type PeriodSeal, sealDigest, twoPartySeal } from '../../../src/matching/core/period/seal.js';
-import type { Statements } from '../../../src/matching/core/period/statement.js';
+import type { PeriodStatements } from '../../../src/matching/core/period/statement.js';
 import {
   checkMatchReceipt,
   type MatchReceipt,
@@ -46,7 +46,7 @@ function pairWith(
   return [west.session.coSigned!, other.session.coSigned!];
 }
 
-function sealOf(statements: Statements, period = 1): PeriodSeal {
+function sealOf(statements: PeriodStatements, period = 1): PeriodSeal {
   const digest = sealDigest(four.manifest, period, statements);
   const collector = new SignatureCollector(suite.bls, four.manifest.keys, digest);
   for (const bank of [0, 1, 2]) collector.add(bank, suite.bls.sign(four.secrets[bank]!.bls, digest));

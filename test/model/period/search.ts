@@ -17,7 +17,7 @@ import {
 import { isClosed, PeriodState } from '../../../src/matching/core/period/state.js';
 import {
   type PeriodStatement,
-  type Statements,
+  type PeriodStatements,
   statementToSign,
 } from '../../../src/matching/core/period/statement.js';
 import { matchingDigest } from '../../../src/matching/core/signing.js';
@@ -142,7 +142,7 @@ interface Log {
   readonly id: number;
   readonly state: MemoryState;
   readonly isClosed: boolean;
-  readonly statements: Statements;
+  readonly statements: PeriodStatements;
   readonly after: Map<PeriodOperation, (Log | null)[]>;
 }
 

@@ -200,7 +200,7 @@ export const pbft = [
     edits: [
       {
         file: 'replication/core/pbft/new-view.ts',
-        find: 'verifyClaims(claims, view, committee, window))',
+        find: 'verifySummary(summary, view, committee, window))',
         replace: 'true)',
       },
     ],

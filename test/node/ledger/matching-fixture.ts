@@ -16,7 +16,7 @@ import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { periodLedgerFiles } from '../../../src/node/ledger/period-breaks.js';
 import { loadPersonKey, publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
-import { createTestConsortium } from '../../../src/sim/run/test-consortium.js';
+import { createTestConsortium } from '../../../src/sim/simulate/test-consortium.js';
 import { Folder } from '../../cli/folder.js';
 import { facing, rules, schema } from '../../matching/core/open-items-fixture.js';
 

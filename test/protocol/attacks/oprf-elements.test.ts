@@ -17,8 +17,8 @@ import { signaturesJson, verifySealedTable, wholeTableFiles } from '../../../src
 import { costTiles } from '../../../src/report/html/first-screen.js';
 import { comparedWithOprf, oprfFacts } from '../../../src/report/text/oprf-words.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
-import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';

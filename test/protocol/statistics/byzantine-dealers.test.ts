@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { proofsTable } from '../../../src/report/html/run-tables.js';
+import { proofsTable } from '../../../src/report/html/dry-run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
-import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { LEDGER, sampleDataset } from '../fixtures/network.js';
 
 const run = (adversary: string) =>

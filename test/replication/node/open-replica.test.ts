@@ -12,7 +12,7 @@ import {
   openReplica,
   type ReplicaEvent,
 } from '../../../src/replication/node/open-replica.js';
-import { createTestConsortium, type TestConsortium } from '../../../src/sim/run/test-consortium.js';
+import { createTestConsortium, type TestConsortium } from '../../../src/sim/simulate/test-consortium.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { compareValues } from '../../../src/data/resolve/claims.js';
+import { compareValues } from '../../../src/data/resolve/field-claims.js';
 import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';

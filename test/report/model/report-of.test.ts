@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
-import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 
 const schema = parseSchema({
   name: 'accounts',

@@ -3,7 +3,7 @@ import type { Report } from '../../../src/report/model/report.js';
 import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { widthOf } from '../../../src/report/text/layout.js';
 import { nextSteps } from '../../../src/report/text/next-steps.js';
-import { overviewOfRun, overviewOfSeal } from '../../../src/report/text/overview.js';
+import { overviewOfDryRun, overviewOfSeal } from '../../../src/report/text/overview.js';
 import { paintFor } from '../../../src/report/text/paint.js';
 import { simulate } from '../../../src/sim/index.js';
 import { outside, page } from '../html/report-page-fixture.js';
@@ -16,7 +16,7 @@ const withAttacker = [sampleBank('a'), falsifier, sampleBank('c'), sampleBank('d
 const attacked = (changes: Partial<Report> = {}): Report => report({ perBank: withAttacker, ...changes });
 
 function answersOf(run: Report) {
-  const [attack, agreement, bytes] = overviewOfRun(run, found({ differences: mostly }), 'reconcile');
+  const [attack, agreement, bytes] = overviewOfDryRun(run, found({ differences: mostly }), 'reconcile');
   return { attack: attack!, agreement: agreement!, bytes: bytes! };
 }
 
@@ -55,19 +55,19 @@ describe('the answer on the attack', () => {
     [1, 'with --adversary falsify.'],
     [2, 'with --adversary falsify,equivocate.'],
   ])('suggests no more attackers than a simulation with f = %i runs', (faults, options) => {
-    const [attack] = overviewOfRun(report({ faults }), found(), 'simulate');
+    const [attack] = overviewOfDryRun(report({ faults }), found(), 'simulate');
     expect(attack!.details).toEqual([expect.stringContaining(options)]);
   });
 
   it('names the strategies that were asked for, but that no bank ran', () => {
     const detailsOf = (adversaries: string) =>
-      overviewOfRun(attacked({ parameters: { adversaries } }), found(), 'simulate')[0]!.details.join(' ');
+      overviewOfDryRun(attacked({ parameters: { adversaries } }), found(), 'simulate')[0]!.details.join(' ');
     expect(detailsOf('falsify,equivocate,silent')).toContain('No bank ran “equivocate” or “silent”');
     expect(detailsOf('falsify')).not.toContain('No bank ran');
   });
 
   it('does not claim that a bank which left no trace had its chance to attack', () => {
-    const [attack] = overviewOfRun(attacked(), found(), 'simulate');
+    const [attack] = overviewOfDryRun(attacked(), found(), 'simulate');
     expect(attack!.details).toEqual([expect.stringContaining('or had no chance to attack')]);
   });
 

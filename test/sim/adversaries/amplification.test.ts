@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
-import { datasetsOf, REFERENCE, run } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, run } from '../simulate/disputed-fixture.js';
 
 /** Four keys on which nobody agrees with anybody, so that everybody has something to deal. */
 const datasets = datasetsOf(4, 100, (truth, i, bank) =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { AMOUNT, datasetsOf, run, simulationOf } from '../run/disputed-fixture.js';
+import { AMOUNT, datasetsOf, run, simulationOf } from '../simulate/disputed-fixture.js';
 
 describe('a leader that lists one record as several', () => {
   it('gets no settled key closed, though the rate limit would close any that is in dispute', () => {

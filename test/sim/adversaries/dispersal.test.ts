@@ -18,7 +18,13 @@ import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/draft
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
-import { type Attacker, type Cell, type ObservedRun, runCell, suite } from '../guarantees/guarantees-run.js';
+import {
+  type Attacker,
+  type Cell,
+  type ObservedSimulation,
+  runCell,
+  suite,
+} from '../guarantees/observed-simulation.js';
 
 function run(strategy: string, change: Partial<Cell> = {}) {
   const seen = runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false, ...change });
@@ -38,7 +44,7 @@ function receivedDraft({ received, context }: Attacker): DecodedDraft {
 }
 
 /** Returns each bank's verdict on the slice that it was dealt. */
-function judged({ manifest }: ObservedRun, attacker: Attacker) {
+function judged({ manifest }: ObservedSimulation, attacker: Attacker) {
   const read = receivedDraft(attacker);
   return sentOf(attacker, 'slices').map(({ to, message }) => {
     const header = headerOf(read, attacker.bank, message.dispersal);

@@ -12,13 +12,13 @@ import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protoco
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import { type Attacker, type ObservedRun, runCell, suite } from '../guarantees/guarantees-run.js';
+import { type Attacker, type ObservedSimulation, runCell, suite } from '../guarantees/observed-simulation.js';
 
-const run = (strategy: string): ObservedRun =>
+const run = (strategy: string): ObservedSimulation =>
   runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false });
 
 /** Why evidence is refused, `accepted` when it is not. */
-function verdict({ manifest }: ObservedRun, evidence: Evidence): string {
+function verdict({ manifest }: ObservedSimulation, evidence: Evidence): string {
   try {
     checkEvidence(manifest, evidence, suite);
     return 'accepted';

@@ -3,7 +3,7 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { SketchChecker, symbolCounts } from '../../../src/sim/invariants/sketches.js';
-import { datasetsOf, REFERENCE, run } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, run } from '../simulate/disputed-fixture.js';
 
 const RECORDS = 200;
 const SETUP = { initialSymbols: 16, parameters: { statistics: 'none' } } as const;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const flipBit = defineAdversary({
   name: 'flip-bit',

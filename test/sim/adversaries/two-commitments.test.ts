@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 /** Commits to other data in the inclusion request by which it comes back into the draft. */
 const recommitting = defineAdversary({

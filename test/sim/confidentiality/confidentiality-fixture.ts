@@ -18,7 +18,7 @@ import type { Message, SlicesMessage } from '../../../src/protocol/wire/messages
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
-import { requestOf, run, type Setup, suite } from '../run/disputed-fixture.js';
+import { requestOf, run, type Setup, suite } from '../simulate/disputed-fixture.js';
 import { LeakSearch, type Secret, secretsIn, secretsOf } from './leak-search.js';
 
 /** A message as it was sent. */

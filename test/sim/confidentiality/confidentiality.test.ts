@@ -9,7 +9,7 @@ import {
   type AttackContext,
   defineAdversary,
 } from '../../../src/sim/adversaries/adversary.js';
-import { AMOUNT, CUSTOMER, datasetsOf, REFERENCE, type Setup } from '../run/disputed-fixture.js';
+import { AMOUNT, CUSTOMER, datasetsOf, REFERENCE, type Setup } from '../simulate/disputed-fixture.js';
 import {
   CoalitionSearch,
   type Leak,

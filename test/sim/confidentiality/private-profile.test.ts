@@ -8,7 +8,7 @@ import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { SimulatedConsortium } from '../remembered.js';
-import { suite } from '../run/disputed-fixture.js';
+import { suite } from '../simulate/disputed-fixture.js';
 import { GuessSearch, type Intercepted } from './guess-search.js';
 
 // Each attack runs for several epochs. It must find nothing under the defaults of `private`, and must succeed under `shared` or

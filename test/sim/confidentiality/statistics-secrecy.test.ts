@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type * as group from '../../../src/crypto/groups/babyjubjub.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { AMOUNT, datasetsOf, requestOf, run } from '../run/disputed-fixture.js';
+import { AMOUNT, datasetsOf, requestOf, run } from '../simulate/disputed-fixture.js';
 
 const { Point } = babyjubjub;
 const { Fn } = Point;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { AMOUNT, CUSTOMER, datasetsOf, requestOf, run, type Setup } from '../run/disputed-fixture.js';
+import { AMOUNT, CUSTOMER, datasetsOf, requestOf, run, type Setup } from '../simulate/disputed-fixture.js';
 
 /** Datasets that differ in every figure: amounts are each bank's own, some are missing, some negative. */
 const datasets = (banks: number): Dataset[] =>

@@ -5,24 +5,24 @@ import { claimsOf } from '../../../src/protocol/draft/decoded-draft.js';
 import { classRule } from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
-import type { Attacker, ObservedRun } from './guarantees-run.js';
+import type { Attacker, ObservedSimulation } from './observed-simulation.js';
 
 /**
  * The kinds of evidence that a strategy can leave, and whether its actions in a given run must leave some.
  */
 export interface Provable {
   readonly kinds: readonly string[];
-  readonly must: (attacker: Attacker, seen: ObservedRun) => boolean;
+  readonly must: (attacker: Attacker, seen: ObservedSimulation) => boolean;
 }
 
 /**
  * Returns the epoch that the honest banks sealed. The invariant checker has verified that they all sealed the
  * same.
  */
-export const sealedBy = ({ record, honest }: ObservedRun) => record.sealed[honest[0]!]!;
+export const sealedBy = ({ record, honest }: ObservedSimulation) => record.sealed[honest[0]!]!;
 
 /** Returns the slices that the attacker dealt to honest banks under the agreed draft. */
-function dealtInAgreed({ sent }: Attacker, seen: ObservedRun): MessageOf<'slices'>[] {
+function dealtInAgreed({ sent }: Attacker, seen: ObservedSimulation): MessageOf<'slices'>[] {
   const { slot } = sealedBy(seen).seal.header;
   return sent.flatMap(({ to, message }) => {
     if (message.type !== 'slices' || !seen.honest.includes(to)) return [];
@@ -34,14 +34,14 @@ function dealtInAgreed({ sent }: Attacker, seen: ObservedRun): MessageOf<'slices
  * Returns whether the attacker dealt a payload that is among the agreed slices, and is therefore
  * reconstructed.
  */
-function wasOpened(attacker: Attacker, seen: ObservedRun): boolean {
+function wasOpened(attacker: Attacker, seen: ObservedSimulation): boolean {
   const { holdings } = sealedBy(seen).seal.agreed;
   const dealt = dealtInAgreed(attacker, seen).some(({ envelope }) => envelope.slice !== null);
   return dealt && holdings.some(({ dealer }) => dealer === attacker.bank);
 }
 
 /** Returns whether a version that the attacker had to open differs from the one under its data root. */
-function misclaims({ context, bank, sent, received }: Attacker, seen: ObservedRun): boolean {
+function misclaims({ context, bank, sent, received }: Attacker, seen: ObservedSimulation): boolean {
   const { seal, table } = sealedBy(seen);
   const { saltProof } = [...sent, ...received].flatMap(({ message }) =>
     message.type === 'new-view' && message.view === seal.header.slot.view ? [message] : [],

@@ -4,7 +4,14 @@ import { evidenceName } from '../../../src/protocol/evidence/format.js';
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
-import { type Attacker, type Cell, nameOf, type ObservedRun, runCell, suite } from './guarantees-run.js';
+import {
+  type Attacker,
+  type Cell,
+  nameOf,
+  type ObservedSimulation,
+  runCell,
+  suite,
+} from './observed-simulation.js';
 
 /**
  * The states in which honest banks may see a bank that is not proven Byzantine, by strategy. The default is
@@ -29,7 +36,7 @@ const STATES: Readonly<Record<string, readonly BankState[]>> = {
 };
 
 /** Asserts everything that must hold in a run with at most f Byzantine banks, whatever they do. */
-export function expectGuarantees(seen: ObservedRun): void {
+export function expectGuarantees(seen: ObservedSimulation): void {
   const { record, honest, faults, manifest, byzantine } = seen;
   expect(seen.violations).toEqual([]);
   expect(record.complete).toBe(true);
@@ -51,7 +58,7 @@ export function expectGuarantees(seen: ObservedRun): void {
 }
 
 /** Asserts that there is evidence of the attacker's provable faults, and of nothing else. */
-function expectAttacker(attacker: Attacker, seen: ObservedRun, state: BankState): void {
+function expectAttacker(attacker: Attacker, seen: ObservedSimulation, state: BankState): void {
   const { bank, adversary } = attacker;
   const names = seen.evidence.filter(({ accused }) => accused === bank).map(evidenceName);
   const provable = PROVABLE[adversary];
@@ -106,7 +113,7 @@ export function describeGuarantees(mixes: readonly string[], places?: readonly P
 }
 
 /** Asserts that each strategy deviated from the protocol. One that did nothing would pass trivially. */
-function expectDeviations({ byzantine, cell }: ObservedRun): void {
+function expectDeviations({ byzantine, cell }: ObservedSimulation): void {
   for (const strategy of new Set(byzantine.map(({ adversary }) => adversary))) {
     const did = byzantine.some(({ adversary, deviated }) => adversary === strategy && deviated);
     expect(did, `${strategy} in ${nameOf(cell)}`).toBe(true);

@@ -7,7 +7,7 @@ import { type Consortium, createConsortium, keysFrom } from '../../../src/protoc
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
-import { oprfTable } from '../../../src/report/html/run-tables.js';
+import { oprfTable } from '../../../src/report/html/dry-run-tables.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
@@ -17,13 +17,21 @@ import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { type GeneratedRunOptions, simulationReport } from '../../../src/sim/run/generated-run.js';
+import { type GeneratedPlanOptions, simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
-import { AMOUNT, datasetsOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
+import {
+  AMOUNT,
+  datasetsOf,
+  POSITIONS,
+  run,
+  simulationOf,
+  suite,
+  truthOf,
+} from '../simulate/disputed-fixture.js';
 
 const alike = (banks: number, records: number) => datasetsOf(banks, records, (truth) => truth);
 const AMPLE = { budget: 4, allowance: 40 };
@@ -429,10 +437,10 @@ describe('the OPRF report', () => {
     { profile: 'private', records: 60, oprfBudget: 1, oprfAllowance: 0 },
     { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
-    await expect(simulationReport({ records: 1, ...(options as GeneratedRunOptions) })).rejects.toMatchObject(
-      {
-        code: 'OPTION_INVALID',
-      },
-    );
+    await expect(
+      simulationReport({ records: 1, ...(options as GeneratedPlanOptions) }),
+    ).rejects.toMatchObject({
+      code: 'OPTION_INVALID',
+    });
   });
 });

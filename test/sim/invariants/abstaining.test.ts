@@ -6,7 +6,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { TrueKey } from '../../../src/sim/invariants/ground-truth.js';
 import { checkRows } from '../../../src/sim/invariants/result.js';
-import { run } from '../run/disputed-fixture.js';
+import { run } from '../simulate/disputed-fixture.js';
 
 const RECORDS = 14;
 const schema = defineSchema({

@@ -3,7 +3,14 @@ import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import { CUSTOMER, datasetsOf, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
+import {
+  CUSTOMER,
+  datasetsOf,
+  requestOf,
+  run,
+  type Setup,
+  simulationOf,
+} from '../simulate/disputed-fixture.js';
 
 /** Datasets of which some keys are disputed, and on some one bank errs. */
 const datasetsFor = (banks: number): Dataset[] =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Value } from '../../../src/data/schema/value.js';
 import { measureEpoch } from '../../../src/sim/metrics/measure.js';
-import { datasetsOf, REFERENCE, type Setup, simulationOf } from '../run/disputed-fixture.js';
+import { datasetsOf, REFERENCE, type Setup, simulationOf } from '../simulate/disputed-fixture.js';
 
 const RECORDS = 150;
 const LIMIT = 128;

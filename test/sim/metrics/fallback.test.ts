@@ -9,7 +9,7 @@ import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
 import { paintFor } from '../../../src/report/text/paint.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { sampleReport } from '../../report/html/sample-report.js';
 
 const fallback = 'blst does not load: no binary';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SimulationReport } from '../../../src/report/model/report.js';
 import { simulationReport } from '../remembered.js';
-import { expectSound } from '../run/sound-report.js';
+import { expectSound } from '../simulate/sound-report.js';
 
 const ratio = ({ naive, bytes }: SimulationReport): number => naive.bytes / bytes.total;
 

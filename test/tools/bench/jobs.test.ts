@@ -21,8 +21,8 @@ const sim = {
   ...(await import('../../../src/sim/datasets/generate.js')),
   ...(await import('../../../src/sim/hosts/simulated-consortium.js')),
   ...(await import('../../../src/sim/network/presets.js')),
-  ...(await import('../../../src/sim/run/datasets-run.js')),
-  ...(await import('../../../src/sim/run/generated-run.js')),
+  ...(await import('../../../src/sim/simulate/datasets-plan.js')),
+  ...(await import('../../../src/sim/simulate/generated-plan.js')),
 };
 
 const protocol = { ...bank, ...chain, ...quorum, ...manifests, ...documents, ...seal, ...suite };

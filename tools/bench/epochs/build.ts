@@ -19,14 +19,14 @@ const PROTOCOL_MODULES = [
 
 /** The modules of the simulator that the jobs use. Older builds export all this from `concordat/sim`. */
 const SIMULATOR_MODULES = [
-  'protocol/local/consortium',
-  'protocol/local/random',
-  'sim/adversaries/adversary',
-  'sim/datasets/generate',
-  'sim/hosts/simulated-consortium',
-  'sim/network/presets',
-  'sim/run/datasets-run',
-  'sim/run/generated-run',
+  ['protocol/local/consortium'],
+  ['protocol/local/random'],
+  ['sim/adversaries/adversary'],
+  ['sim/datasets/generate'],
+  ['sim/hosts/simulated-consortium'],
+  ['sim/network/presets'],
+  ['sim/simulate/datasets-plan', 'sim/run/datasets-run'],
+  ['sim/simulate/generated-plan', 'sim/run/generated-run'],
 ];
 
 /** The parts of a build that the jobs use, under their current names and types. Jobs check for features that older builds lack. */
@@ -46,8 +46,8 @@ export interface Build {
     typeof import('../../../src/sim/datasets/generate.js') &
     typeof import('../../../src/sim/hosts/simulated-consortium.js') &
     typeof import('../../../src/sim/network/presets.js') &
-    typeof import('../../../src/sim/run/datasets-run.js') &
-    typeof import('../../../src/sim/run/generated-run.js');
+    typeof import('../../../src/sim/simulate/datasets-plan.js') &
+    typeof import('../../../src/sim/simulate/generated-plan.js');
 }
 
 /** Imports the package in this folder: its entry points, and the modules of what they no longer export. */
@@ -56,11 +56,10 @@ export async function loadBuild(folder: string): Promise<Build> {
   const loadFile = (file: string) => import(pathToFileURL(join(folder, file)).href);
   const load = (name: keyof Build) => loadFile(exports[`./${name}`].default);
   if (!('./data' in exports)) {
-    const simulator = await Promise.all(SIMULATOR_MODULES.map((name) => loadFile(`dist/${name}.js`)));
-    const names = PROTOCOL_MODULES.map((paths) =>
-      paths.find((name) => existsSync(join(folder, `dist/${name}.js`))),
-    );
-    const modules = await Promise.all(names.map((name) => loadFile(`dist/${name}.js`)));
+    const loadExisting = (paths: string[]) =>
+      loadFile(paths.map((name) => `dist/${name}.js`).find((file) => existsSync(join(folder, file)))!);
+    const simulator = await Promise.all(SIMULATOR_MODULES.map(loadExisting));
+    const modules = await Promise.all(PROTOCOL_MODULES.map(loadExisting));
     return {
       crypto: { bls: await loadFile('dist/crypto/bls/load.js') },
       data: await loadFile(exports['.'].default),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Report } from '../../../src/report/model/report.js';
-import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
+import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
 import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 import { canChangeDatasets, latency, SHARE } from './latency.js';
@@ -25,7 +25,7 @@ function figuresOf(report: Report, cost: Cost): Figures {
   return { ...cost, epochs, messages: report.messages.total, naiveBytes: report.naive!.bytes };
 }
 
-async function simulate(build: Build, options: GeneratedRunOptions): Promise<Figures> {
+async function simulate(build: Build, options: GeneratedPlanOptions): Promise<Figures> {
   const cost = meter();
   const report = await build.sim.simulationReport({
     seed: 1,

@@ -1,6 +1,6 @@
 // The rows of the comparison and their goals. The goals were set relative to commit 7a9596e.
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
-import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
+import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
 import { duration } from '../table.js';
 import { exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
 import type { Figures, Run } from './jobs.js';
@@ -71,10 +71,10 @@ type Shape = readonly [banks: number, records: number];
 
 const idOf = (shape: Shape): string => shape.join('x');
 const nameOf = (shape: Shape): string => shape.map((count) => grouped(count)).join(' × ');
-const twoEpochs = (run: Run, [banks, records]: Shape, more: GeneratedRunOptions = {}): Promise<Figures> =>
+const twoEpochs = (run: Run, [banks, records]: Shape, more: GeneratedPlanOptions = {}): Promise<Figures> =>
   run('simulate', { banks, records, epochs: 2, ...more });
 
-const bytesRow = (shape: Shape, limit: number, more: GeneratedRunOptions = {}): Row => ({
+const bytesRow = (shape: Shape, limit: number, more: GeneratedPlanOptions = {}): Row => ({
   id: idOf(shape),
   what: nameOf(shape),
   format: size,

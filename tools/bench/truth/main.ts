@@ -16,7 +16,7 @@ import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { isOpened } from '../../../src/data/conflict/key-class.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
-import { agree, compareValues } from '../../../src/data/resolve/claims.js';
+import { agree, compareValues } from '../../../src/data/resolve/field-claims.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
 import { Dataset } from '../../../src/index.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';

@@ -7,7 +7,7 @@ import { decodePeerFrame } from '../../../src/replication/core/log/messages.js';
 import { BATCH_SIZE } from '../../../src/replication/core/operations/operation.js';
 import { messageCodec as pbft } from '../../../src/replication/core/pbft/messages.js';
 import { messageCodec as raft } from '../../../src/replication/core/raft/messages.js';
-import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/replication/sim/comparison/engine-run.js';
+import { BEGIN_MS, EngineTrials, LATENCY_MS } from '../../../src/replication/sim/comparison/engine-trials.js';
 import { FAULTS } from '../../../src/replication/sim/comparison/faults.js';
 import type { StepInfo } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/numbers.js';
@@ -62,7 +62,7 @@ export function recordEngine(
   suite: Suite,
   onDelivered: (count: number) => void,
 ): RecordedTrace {
-  const runs = new EngineRuns(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
+  const runs = new EngineTrials(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
   const { leader } = runs;
   const { description, adversary, cutOffMs } = FAULTS[fault]!;
   const recorder = new TraceRecorder(LATENCY_MS, (label) => STEPS[label] ?? OTHER);

@@ -1,7 +1,7 @@
 /** A pass without a key: rows or groups that are equal in some fields are matched, nearest first. */
 
 import { EventQueue } from '../../../consortium/machine/event-queue.js';
-import { compareValues } from '../../../data/resolve/claims.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
 import {
   type Comparison,
   type EqualPass,

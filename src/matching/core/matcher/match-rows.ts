@@ -7,7 +7,7 @@
  * any input, because the counterparty chooses half of the rows.
  */
 
-import { compareValues } from '../../../data/resolve/claims.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
 import { abs } from '../../../data/schema/integer.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';

@@ -1,6 +1,6 @@
 /** Suggestions: near misses among the open rows, for a person to review. They are never matches, and are not signed. */
 
-import { compareValues } from '../../../data/resolve/claims.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { editDistance } from '../../../data/schema/spelling.js';
 import { otherSide, SIDES, type Side } from '../rows.js';

@@ -21,13 +21,13 @@ import {
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { type CoSignedResult, coSignedResultCodec, isCoSigned } from '../pair/result.js';
 import { matchingDigest } from '../signing.js';
-import { isConfirmed, periodStatementCodec, type Statements } from './statement.js';
+import { isConfirmed, type PeriodStatements, periodStatementCodec } from './statement.js';
 
 /** The seal of a consortium of three or more banks: the statements that count, signed by a quorum. */
 export interface ConsortiumSeal {
   readonly type: 'consortium';
   readonly period: number;
-  readonly statements: Statements;
+  readonly statements: PeriodStatements;
   readonly certificate: Certificate;
 }
 
@@ -48,8 +48,8 @@ export type PeriodSealError =
   /** The seal lacks the signatures of a quorum, or of both parties. */
   | { readonly code: 'SEAL_PERIOD_INVALID'; readonly period: number };
 
-function statementsCodec(size: number): Codec<Statements> {
-  const codec = list(nullable(periodStatementCodec(size)), size, 'statements') as Codec<Statements>;
+function statementsCodec(size: number): Codec<PeriodStatements> {
+  const codec = list(nullable(periodStatementCodec(size)), size, 'statements') as Codec<PeriodStatements>;
   return restricted(codec, 'statements', ({ length }) => length === size);
 }
 
@@ -79,7 +79,7 @@ const sealCodecOf = (manifest: Manifest): Codec<PeriodSeal> =>
   manifest.size === 2 ? twoPartySealCodec : consortiumSealCodec(manifest.size);
 
 /** Returns the digest that a quorum signs with BLS. */
-export const sealDigest = (manifest: Manifest, period: number, statements: Statements): Uint8Array =>
+export const sealDigest = (manifest: Manifest, period: number, statements: PeriodStatements): Uint8Array =>
   matchingDigest(manifest, {
     type: 'seal',
     period,

@@ -16,7 +16,7 @@ import { decode, encode, fixed, list, struct, varint } from '../../../crypto/enc
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { StateAccess, StateReader } from '../../../replication/core/operations/state-machine.js';
 import { type ConsortiumSeal, consortiumSealCodec } from './seal.js';
-import { type PeriodStatement, periodStatementCodec, type Statements } from './statement.js';
+import { type PeriodStatement, type PeriodStatements, periodStatementCodec } from './statement.js';
 import type { PeriodError } from './types.js';
 
 /** The number of recent seals that the log keeps in any case. */
@@ -100,7 +100,7 @@ export class PeriodState {
     return stored && decode(this.#statement, stored);
   }
 
-  statements(state: StateReader): Statements {
+  statements(state: StateReader): PeriodStatements {
     return this.manifest.banks.map((_, bank) => this.statement(state, bank));
   }
 

@@ -14,7 +14,7 @@ export interface PeriodStatement {
 }
 
 /** The statements that count in a period, by the index of their bank. A bank without one has null. */
-export type Statements = readonly (PeriodStatement | null)[];
+export type PeriodStatements = readonly (PeriodStatement | null)[];
 
 /** Returns the codec of a statement in a consortium of `size` banks. */
 export const periodStatementCodec = (size: number): Codec<PeriodStatement> =>
@@ -28,7 +28,7 @@ export const statementTree = (digests: readonly (Uint8Array | null)[]): MerkleTr
   new MerkleTree(digests.map((digest) => leafHash(digest ?? new Uint8Array(0))));
 
 /** Returns whether the statements of two different banks name each other. */
-export const isConfirmed = (statements: Statements, a: number, b: number): boolean =>
+export const isConfirmed = (statements: PeriodStatements, a: number, b: number): boolean =>
   a !== b && (statements[a]?.pairs.includes(b) ?? false) && (statements[b]?.pairs.includes(a) ?? false);
 
 /** Returns what a bank signs so that others can post its statement. */

@@ -75,7 +75,7 @@ const POSITION_FIELDS = { previous: fixed(32, 'previous'), index: u53 };
 const positionCodec = struct(POSITION_FIELDS);
 
 /** Consecutive operations that the audit log describes alike. */
-interface Run {
+interface Repetition {
   count: number;
   readonly operation: AuditedOperation;
 }
@@ -90,23 +90,23 @@ const areAlike = (a: AuditedOperation, b: AuditedOperation): boolean =>
   a.compliance.length === b.compliance.length &&
   a.compliance.every((regime, i) => regime === b.compliance[i]);
 
-function toRuns(operations: readonly AuditedOperation[]): Run[] {
-  const runs: Run[] = [];
+function toRepetitions(operations: readonly AuditedOperation[]): Repetition[] {
+  const repetitions: Repetition[] = [];
   for (const operation of operations) {
-    const last = runs.at(-1);
+    const last = repetitions.at(-1);
     if (last && areAlike(last.operation, operation)) last.count++;
-    else runs.push({ count: 1, operation });
+    else repetitions.push({ count: 1, operation });
   }
-  return runs;
+  return repetitions;
 }
 
-function fromRuns(runs: readonly Run[]): readonly AuditedOperation[] {
-  if (runs.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE)
+function fromRepetitions(repetitions: readonly Repetition[]): readonly AuditedOperation[] {
+  if (repetitions.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE)
     encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'operations' });
-  return runs.flatMap(({ count, operation }) => new Array<AuditedOperation>(count).fill(operation));
+  return repetitions.flatMap(({ count, operation }) => new Array<AuditedOperation>(count).fill(operation));
 }
 
-const runCodec = struct<Run>({
+const repetitionCodec = struct<Repetition>({
   count: u8,
   operation: struct<AuditedOperation>({
     kind: labelCodec,
@@ -128,7 +128,7 @@ const recordCodec = struct<AuditRecord>({
       digest: fixed(32, 'digest'),
       status: oneOf(BATCH_STATUSES),
       // Run-length encoding makes a batch of similar operations about as short as a single one.
-      operations: mapped(list(runCodec, BATCH_SIZE, 'operations'), toRuns, fromRuns),
+      operations: mapped(list(repetitionCodec, BATCH_SIZE, 'operations'), toRepetitions, fromRepetitions),
     }),
     BATCH_SIZE,
     'batches',

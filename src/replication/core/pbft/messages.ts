@@ -23,22 +23,22 @@ import {
 /** The largest supported distance between the watermarks. */
 export const MAX_WINDOW = 4096;
 
-/** The claims that a replica makes in a view change, without their proofs. */
-export interface ViewChangeClaims {
+/** The summary of its log that a replica gives in a view change, without the proofs. */
+export interface ViewChangeSummary {
   /** The index of the replica's stable checkpoint. */
   readonly stable: number;
   /** Each later index that the replica has prepared, ascending, with the last view in which it did. */
   readonly prepared: readonly { readonly index: number; readonly view: number }[];
 }
 
-/** One replica's view-change claims with its signature. */
-export interface SignedClaims extends ViewChangeClaims, ReplicaSignature {}
+/** One replica's view-change summary with its signature. */
+export interface SignedSummary extends ViewChangeSummary, ReplicaSignature {}
 
 /**
- * The certificates that prove view-change claims. A view change has one replica's own; a new-view message has
+ * The certificates that prove a view-change summary. A view change has one replica's own; a new-view message has
  * the highest among a quorum's.
  */
-export interface ClaimProofs {
+export interface SummaryProofs {
   /** The stable checkpoint's certificate, or null before the first. */
   readonly checkpoint: PbftCertificate | null;
   /** The prepare certificates, by ascending index. */
@@ -46,11 +46,11 @@ export interface ClaimProofs {
 }
 
 /**
- * The body of a new-view message: a quorum's signed claims, and the certificates that the view starts from.
+ * The body of a new-view message: a quorum's signed summaries, and the certificates that the view starts from.
  */
-export interface PbftNewView extends ClaimProofs {
+export interface PbftNewView extends SummaryProofs {
   readonly view: number;
-  readonly viewChanges: readonly SignedClaims[];
+  readonly viewChanges: readonly SignedSummary[];
 }
 
 /** A new-view message with its primary's signature, so that any replica can relay it. */
@@ -85,9 +85,9 @@ export interface PbftStatus {
   readonly abstains: boolean;
 }
 
-const claimsFields = {
+const summaryFields = {
   stable: varint,
-  prepared: list(struct({ index: varint, view: varint }), MAX_WINDOW, 'claims'),
+  prepared: list(struct({ index: varint, view: varint }), MAX_WINDOW, 'prepared'),
 };
 const proofFields = {
   checkpoint: nullable(certificateCodec),
@@ -96,14 +96,14 @@ const proofFields = {
 const newViewFields = {
   view: varint,
   viewChanges: list(
-    struct<SignedClaims>({ ...claimsFields, ...signatureFields }),
+    struct<SignedSummary>({ ...summaryFields, ...signatureFields }),
     MAX_REPLICAS,
     'viewChanges',
   ),
   ...proofFields,
 };
-/** Encodes the claims whose digest a view change signs. */
-export const claimsCodec = struct<ViewChangeClaims>(claimsFields);
+/** Encodes the summary whose digest a view change signs. */
+export const summaryCodec = struct<ViewChangeSummary>(summaryFields);
 /** Encodes the body whose digest a new-view message signs. */
 export const newViewCodec = struct<PbftNewView>(newViewFields);
 export const signedNewViewCodec = struct<SignedNewView>({
@@ -123,12 +123,12 @@ export const messageCodec = union<{
   vote: { readonly vote: PbftVote };
   /**
    * The sender has left all views before this one. Only the new primary is sent the proofs, from which it
-   * derives the claims.
+   * derives the summary.
    */
   'view-change': {
     readonly view: number;
     readonly signature: Uint8Array;
-    readonly proofs: ClaimProofs | null;
+    readonly proofs: SummaryProofs | null;
   };
   'new-view': SignedNewView;
   status: PbftStatus;
@@ -145,7 +145,7 @@ export const messageCodec = union<{
   'view-change': struct({
     view: varint,
     signature: signatureFields.signature,
-    proofs: nullable(struct<ClaimProofs>(proofFields)),
+    proofs: nullable(struct<SummaryProofs>(proofFields)),
   }),
   'new-view': signedNewViewCodec,
   status: struct({

@@ -2,13 +2,13 @@
 
 import { encode } from '../../../crypto/encoding/encoding.js';
 import {
-  type ClaimProofs,
-  claimsCodec,
   newViewCodec,
   type PbftNewView,
-  type SignedClaims,
   type SignedNewView,
-  type ViewChangeClaims,
+  type SignedSummary,
+  type SummaryProofs,
+  summaryCodec,
+  type ViewChangeSummary,
 } from './messages.js';
 import { digestOf, type PbftCertificate, type PbftCommittee, type PbftStatement } from './statements.js';
 
@@ -24,7 +24,7 @@ export interface NewViewPlan {
 }
 
 /** Derives a view's plan from its new-view certificates. Pass null for view 0. */
-export function planOf(proofs: ClaimProofs | null, base = 0): NewViewPlan {
+export function planOf(proofs: SummaryProofs | null, base = 0): NewViewPlan {
   const start = proofs?.checkpoint?.index ?? base;
   const prepared = proofs?.prepared ?? [];
   const end = prepared.at(-1)?.index ?? start;
@@ -35,18 +35,18 @@ export function planOf(proofs: ClaimProofs | null, base = 0): NewViewPlan {
   return { end, digests };
 }
 
-/** Returns the claims that these certificates prove. */
-export const claimsOf = ({ checkpoint, prepared }: ClaimProofs): ViewChangeClaims => ({
+/** Returns the summary that these certificates prove. */
+export const summaryOf = ({ checkpoint, prepared }: SummaryProofs): ViewChangeSummary => ({
   stable: checkpoint?.index ?? 0,
   prepared: prepared.map(({ index, view }) => ({ index, view })),
 });
 
 /** Builds the statement that a replica signs when it moves to `view`. */
-export const viewChangeStatement = (view: number, claims: ViewChangeClaims): PbftStatement => ({
+export const viewChangeStatement = (view: number, summary: ViewChangeSummary): PbftStatement => ({
   kind: 'view-change',
   view,
   index: 0,
-  digest: digestOf(encode(claimsCodec, claims)),
+  digest: digestOf(encode(summaryCodec, summary)),
 });
 
 /** Builds the statement that a primary signs to start its view. */
@@ -57,27 +57,27 @@ export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
   digest: digestOf(encode(newViewCodec, newView)),
 });
 
-/** Returns whether the claims ascend, lie between their watermarks, and are from views before `view`. */
-function areInOrder(claims: ViewChangeClaims, view: number, window: number, base: number): boolean {
-  const { prepared } = claims;
-  const stable = Math.max(claims.stable, base);
+/** Returns whether the summary's entries ascend, lie between its watermarks, and are from views before `view`. */
+function areInOrder(summary: ViewChangeSummary, view: number, window: number, base: number): boolean {
+  const { prepared } = summary;
+  const stable = Math.max(summary.stable, base);
   return prepared.every(
-    (claim, i) =>
-      claim.index > (prepared[i - 1]?.index ?? stable) && claim.index <= stable + window && claim.view < view,
+    (entry, i) =>
+      entry.index > (prepared[i - 1]?.index ?? stable) && entry.index <= stable + window && entry.view < view,
   );
 }
 
-/** Returns whether the claims are well formed and their replica signed them for this view. */
-export function verifyClaims(
-  claims: SignedClaims,
+/** Returns whether the summary is well formed and its replica signed it for this view. */
+export function verifySummary(
+  summary: SignedSummary,
   view: number,
   committee: PbftCommittee,
   window: number,
 ): boolean {
-  const { replica, signature } = claims;
+  const { replica, signature } = summary;
   return (
-    areInOrder(claims, view, window, committee.base) &&
-    committee.isSigned({ ...viewChangeStatement(view, claims), replica, signature })
+    areInOrder(summary, view, window, committee.base) &&
+    committee.isSigned({ ...viewChangeStatement(view, summary), replica, signature })
   );
 }
 
@@ -95,7 +95,7 @@ export function highestCertificates(
 
 /**
  * Validates a new-view message, with the cheap checks first. Returns a refusal code, or null. It is valid if
- * a quorum has moved to its view, and each of their claims is covered by its checkpoint or by a certificate
+ * a quorum has moved to its view, and each of their entries is covered by its checkpoint or by a certificate
  * of at least the claimed view.
  */
 export function checkNewView(
@@ -106,14 +106,14 @@ export function checkNewView(
   const { view, viewChanges, checkpoint, prepared, signature } = newView;
   const start = checkpoint?.index ?? 0;
   if (!committee.isQuorum(viewChanges)) return 'no-quorum';
-  if (!areInOrder(claimsOf(newView), view, window, committee.base)) return 'out-of-order';
+  if (!areInOrder(summaryOf(newView), view, window, committee.base)) return 'out-of-order';
   if (viewChanges.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
   const views = new Map(prepared.map((each) => [each.index, each.view]));
-  for (const claim of viewChanges.flatMap((claims) => claims.prepared))
-    if (claim.index > start && claim.view > (views.get(claim.index) ?? -1)) return 'prepared-left-out';
+  for (const entry of viewChanges.flatMap((summary) => summary.prepared))
+    if (entry.index > start && entry.view > (views.get(entry.index) ?? -1)) return 'prepared-left-out';
   if (!committee.isSigned({ ...newViewStatement(newView), replica: committee.primary(view), signature }))
     return 'not-signed';
-  if (!viewChanges.every((claims) => verifyClaims(claims, view, committee, window))) return 'false-report';
+  if (!viewChanges.every((summary) => verifySummary(summary, view, committee, window))) return 'false-report';
   if (checkpoint && !committee.verifyCertificate(checkpoint, 'checkpoint')) return 'false-checkpoint';
   return prepared.every((each) => committee.verifyCertificate(each, 'prepare')) ? null : 'false-certificate';
 }

@@ -2,7 +2,7 @@
  * PBFT: Castro and Liskov, "Practical Byzantine Fault Tolerance" (OSDI 1999), in the form with signatures of
  * its §4. Section numbers in this folder refer to that paper. This engine departs from it as follows:
  *
- * - Replicas sign claims in a view change, and the new-view message carries only the highest certificate for
+ * - Replicas sign summaries in a view change, and the new-view message carries only the highest certificate for
  * each index.
  * - A backup that times out complains first, and keeps voting until f + 1 replicas complain.
  * - The pre-prepare is the primary's prepare, so a certificate is a quorum of signatures on one statement.

@@ -1,13 +1,13 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { PbftCheckpoints } from './checkpoints.js';
 import type { PbftContext } from './context.js';
-import type { ClaimProofs, PbftMessage, SignedClaims, SignedNewView } from './messages.js';
+import type { PbftMessage, SignedNewView, SignedSummary, SummaryProofs } from './messages.js';
 import {
   checkNewView,
-  claimsOf,
   highestCertificates,
   newViewStatement,
-  verifyClaims,
+  summaryOf,
+  verifySummary,
   viewChangeStatement,
 } from './new-view.js';
 import type { DigestedPayload, NormalCaseOrderer } from './ordering.js';
@@ -18,7 +18,7 @@ type ViewChangeMessage = Extract<PbftMessage, { readonly type: 'view-change' }>;
 /** A view-change message that the primary of its view has verified. */
 interface VerifiedViewChange {
   readonly view: number;
-  readonly claims: SignedClaims;
+  readonly summary: SignedSummary;
   readonly prepared: ReadonlyMap<number, PbftCertificate>;
 }
 
@@ -40,7 +40,7 @@ export class ViewChanger {
   readonly #fetched = new Map<string, DigestedPayload>();
   /** The digests that were requested since the last tick. */
   readonly #requested = new Set<string>();
-  #own: (ViewChangeMessage & { readonly proofs: ClaimProofs }) | null = null;
+  #own: (ViewChangeMessage & { readonly proofs: SummaryProofs }) | null = null;
 
   constructor(
     private readonly context: PbftContext,
@@ -74,7 +74,7 @@ export class ViewChanger {
     if (active || wal.abstains) return;
     const certificates = [...wal.slots.values()].flatMap(({ prepared }) => prepared?.statement ?? []);
     const proofs = { checkpoint, prepared: highestCertificates(certificates, wal.stable) };
-    const { signature } = committee.sign(viewChangeStatement(view, claimsOf(proofs)));
+    const { signature } = committee.sign(viewChangeStatement(view, summaryOf(proofs)));
     this.#own = { type: 'view-change', view, signature, proofs };
     for (let to = 0; to < committee.replicas; to++) this.sendViewChange(to);
     this.onViewChange(committee.self, this.#own);
@@ -151,8 +151,8 @@ export class ViewChanger {
     const { committee, settings } = context;
     if (!proofs) return context.expect(false, from, 'false-report');
     if (from !== committee.self && !context.spendAllowance(from, 'view-changes')) return false;
-    const claims = { ...claimsOf(proofs), replica: from, signature };
-    if (!context.expect(verifyClaims(claims, view, committee, settings.window), from, 'false-report'))
+    const summary = { ...summaryOf(proofs), replica: from, signature };
+    if (!context.expect(verifySummary(summary, view, committee, settings.window), from, 'false-report'))
       return false;
     if (proofs.checkpoint && !this.checkpoints.onCertificate(from, proofs.checkpoint)) return false;
     const prepared = new Map<number, PbftCertificate>();
@@ -161,7 +161,7 @@ export class ViewChanger {
       if (!certificate) return context.expect(false, from, 'false-certificate');
       prepared.set(certificate.index, certificate);
     }
-    this.#viewChanges.set(from, { view, claims, prepared });
+    this.#viewChanges.set(from, { view, summary, prepared });
     return true;
   }
 
@@ -195,7 +195,7 @@ export class ViewChanger {
       this.#fetchPayloads(each, start),
     );
     if (complete.length < committee.quorum) return;
-    const viewChanges = committee.firstQuorum(complete.map(({ claims }) => claims));
+    const viewChanges = committee.firstQuorum(complete.map(({ summary }) => summary));
     const prepared = highestCertificates(
       complete.flatMap((each) => [...each.prepared.values()]),
       start,
@@ -211,13 +211,13 @@ export class ViewChanger {
   /**
    * Requests the missing payloads after `start` that a view change names. Returns whether none is missing.
    */
-  #fetchPayloads({ claims, prepared }: VerifiedViewChange, start: number): boolean {
+  #fetchPayloads({ summary, prepared }: VerifiedViewChange, start: number): boolean {
     let isComplete = true;
     for (const { index, digest } of prepared.values()) {
       if (index <= start || this.context.wal.payload({ index, digest })) continue;
       const name = toHex(digest);
       if (this.#fetched.has(name)) continue;
-      if (!this.#requested.has(name)) this.context.send(claims.replica, { type: 'want', index, digest });
+      if (!this.#requested.has(name)) this.context.send(summary.replica, { type: 'want', index, digest });
       this.#requested.add(name);
       isComplete = false;
     }

@@ -5,8 +5,8 @@ import {
   isBusy,
   isDamage,
   loadSqlite,
+  type PreparedQuery,
   plainBytes,
-  type Statement,
 } from '../../../host/storage/sqlite.js';
 import type { DurableEntries, ReplicaStore } from '../../core/state/store.js';
 
@@ -62,10 +62,10 @@ const TABLES = `
  * @experimental
  */
 export class SqliteStore implements ReplicaStore {
-  readonly #get: Statement;
-  readonly #names: Statement;
-  readonly #put: Statement;
-  readonly #remove: Statement;
+  readonly #get: PreparedQuery;
+  readonly #names: PreparedQuery;
+  readonly #put: PreparedQuery;
+  readonly #remove: PreparedQuery;
   #isOpen = true;
 
   private constructor(private readonly database: Database) {

@@ -59,10 +59,10 @@ function underFaults(
   faults: FaultDescriptions,
   paint: Paint,
 ): string[] {
-  const rows = faulty.map((runs) => [
-    { text: runs[0]!.fault },
-    { text: String(runs[0]!.banks) },
-    ...runs.map((row) => ({ text: behaviour(row), paint: isSound(row) ? paint.green : paint.red })),
+  const rows = faulty.map((trials) => [
+    { text: trials[0]!.fault },
+    { text: String(trials[0]!.banks) },
+    ...trials.map((row) => ({ text: behaviour(row), paint: isSound(row) ? paint.green : paint.red })),
   ]);
   return [
     ...drawTable([left('fault'), right('n'), ...protocols.map(left)], rows, WIDTH, paint),

@@ -103,9 +103,9 @@ function underFaults({ faulty, protocols, title }: ComparisonPart, faults: Fault
     ];
     return html`<td data-title="${row.protocol}"><div><b class="${isSound(row) ? 'good' : 'bad'}">${behaviour(row)}</b><br><span class="soft">${row.violations[0] ?? facts.filter(Boolean).join(', ')}</span></div></td>`;
   };
-  const rows = faulty.map((runs) => {
-    const { fault, banks } = runs[0]!;
-    return html`<tr><td><b>${fault}</b>, ${banks} banks<br><span class="soft">${faultInWords(fault, faults)}</span></td>${runs.map(cell)}</tr>`;
+  const rows = faulty.map((trials) => {
+    const { fault, banks } = trials[0]!;
+    return html`<tr><td><b>${fault}</b>, ${banks} banks<br><span class="soft">${faultInWords(fault, faults)}</span></td>${trials.map(cell)}</tr>`;
   });
   const modest = distinct(
     faulty.flat().filter(({ promised }) => !promised),

@@ -11,11 +11,11 @@ import { loadBls } from '../../../crypto/bls/load.js';
 import { expectKnownOptions, integerOption, optionError } from '../../../data/option-error.js';
 import { memoisedSuite } from '../../../protocol/local/memoised-suite.js';
 import type { Report } from '../../../report/model/report.js';
-import { simulationReport } from '../../../sim/run/generated-run.js';
+import { simulationReport } from '../../../sim/simulate/generated-plan.js';
 import { BATCH_SIZE } from '../../core/operations/operation.js';
 import { ENGINE_NAMES } from '../../core/setup.js';
 import type { Comparison, ComparisonRow, Expectation, OperationsRow } from '../../report/comparison/model.js';
-import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
+import { EngineTrials, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-trials.js';
 import { FAULTS } from './faults.js';
 import { dryRunConsortium, spreadOverClients } from './workload.js';
 
@@ -31,7 +31,7 @@ export interface CompareOptions {
   readonly records?: number;
   /** The largest size that is also run under faults. Default: 7. */
   readonly faultsUpTo?: number;
-  /** Called with a description of each run as it starts. */
+  /** Called with a description of each trial as it starts. */
   readonly onProgress?: (text: string) => void;
 }
 
@@ -76,11 +76,12 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
     const suite = memoisedSuite(defaultSuite(await loadBls()));
     const consortium = dryRunConsortium(banks, suite);
     for (const name of ENGINE_NAMES) {
-      const runs = new EngineRuns(name, consortium, suite, parameters);
-      const byzantineRuns = shared === parameters ? runs : new EngineRuns(name, consortium, suite, shared);
+      const trials = new EngineTrials(name, consortium, suite, parameters);
+      const byzantineTrials =
+        shared === parameters ? trials : new EngineTrials(name, consortium, suite, shared);
       for (const fault of among(Object.keys(FAULTS))) {
         onProgress?.(`${banks} banks, ${name}, fault: ${fault}`);
-        const row = (FAULTS[fault]!.adversary ? byzantineRuns : runs).run(fault);
+        const row = (FAULTS[fault]!.adversary ? byzantineTrials : trials).run(fault);
         operations.push({ ...row, textbook: fault === 'none' ? engineTextbook(row) : {} });
       }
     }

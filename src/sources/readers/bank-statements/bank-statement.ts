@@ -10,11 +10,14 @@ import type { ClosingBalance, SourceRow } from '../../source-row.js';
 export type BankStatementError = {
   /**
    * The kind of failure.
-   * - `SOURCE_STATEMENT_MALFORMED`: the file is not a bank statement that can be read.
-   * - `SOURCE_STATEMENT_UNBALANCED`: the entries do not add up to the statement's balances or totals.
-   * - `SOURCE_STATEMENT_SEQUENCE`: a page is missing, or a statement is repeated.
+   * - `SOURCE_BANK_STATEMENT_MALFORMED`: the file is not a bank statement that can be read.
+   * - `SOURCE_BANK_STATEMENT_UNBALANCED`: the entries do not add up to the statement's balances or totals.
+   * - `SOURCE_BANK_STATEMENT_SEQUENCE`: a page is missing, or a statement is repeated.
    */
-  readonly code: 'SOURCE_STATEMENT_MALFORMED' | 'SOURCE_STATEMENT_UNBALANCED' | 'SOURCE_STATEMENT_SEQUENCE';
+  readonly code:
+    | 'SOURCE_BANK_STATEMENT_MALFORMED'
+    | 'SOURCE_BANK_STATEMENT_UNBALANCED'
+    | 'SOURCE_BANK_STATEMENT_SEQUENCE';
   /** The name of the file, or `archive.zip/member` for a member of an archive. */
   readonly source: string;
   /** The line number, from 1. */
@@ -93,7 +96,7 @@ export class Diagnostics {
   refuse(
     line: number,
     reason: string,
-    code: BankStatementError['code'] = 'SOURCE_STATEMENT_MALFORMED',
+    code: BankStatementError['code'] = 'SOURCE_BANK_STATEMENT_MALFORMED',
   ): never {
     const source = this.file;
     throw new ConcordatError<BankStatementError>(
@@ -133,14 +136,14 @@ const TYPED = [true];
  * @param texts the format-specific columns
  * @throws {@link BankStatementError}
  */
-export function statementTable(
-  statements: readonly BankStatement[],
+export function bankStatementTable(
+  bankStatements: readonly BankStatement[],
   texts: readonly string[],
   diagnostics: Diagnostics,
 ): { header: SourceRow; rows: SourceRow[] } {
-  checkRepeats(statements, diagnostics);
-  checkBalances(statements, diagnostics);
-  const all = statements.flatMap(({ account, opening: { currency }, entries, member }) =>
+  checkRepeats(bankStatements, diagnostics);
+  checkBalances(bankStatements, diagnostics);
+  const all = bankStatements.flatMap(({ account, opening: { currency }, entries, member }) =>
     entries.map((entry) => {
       const { line, valueDate, ownerReference } = entry;
       const reference = entry.bankReference || ownerReference || 'NONREF';
@@ -163,19 +166,19 @@ export function statementTable(
 }
 
 /** Returns the closing balance of each account's last statement, if that states one. */
-export function lastBalances(statements: readonly BankStatement[]): ClosingBalance[] {
-  const last = new Map(statements.map((each) => [`${each.closing.currency} ${each.account}`, each]));
+export function lastBalances(bankStatements: readonly BankStatement[]): ClosingBalance[] {
+  const last = new Map(bankStatements.map((each) => [`${each.closing.currency} ${each.account}`, each]));
   return [...last.values()].flatMap(({ account, closing: { currency, amount } }) =>
     amount === null ? [] : [{ account, currency, amount }],
   );
 }
 
-function checkBalances(statements: readonly BankStatement[], ofSource: Diagnostics): void {
+function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagnostics): void {
   const last = new Map<string, BankStatement>();
   const currencies = new Map<string, string>();
-  for (const statement of statements) {
-    const { account, opening, closing, entries } = statement;
-    const diagnostics = ofSource.of(statement.member);
+  for (const bankStatement of bankStatements) {
+    const { account, opening, closing, entries } = bankStatement;
+    const diagnostics = ofSource.of(bankStatement.member);
     if (closing.currency !== opening.currency)
       diagnostics.refuse(closing.line, 'the balances are in two currencies');
     if (opening.amount === null || closing.amount === null)
@@ -187,19 +190,19 @@ function checkBalances(statements: readonly BankStatement[], ofSource: Diagnosti
       diagnostics.refuse(
         closing.line,
         `the closing balance is not that of line ${opening.line} plus the entries (${entries.length}): one is missing or wrong, so export the statement again`,
-        'SOURCE_STATEMENT_UNBALANCED',
+        'SOURCE_BANK_STATEMENT_UNBALANCED',
       );
     // A report without balances or entries may state no currency, but still has its place in the sequence.
     if (opening.currency) currencies.set(account, opening.currency);
     const accountKey = `${currencies.get(account)} ${account}`;
-    checkSequence(last.get(accountKey), statement, diagnostics);
-    last.set(accountKey, statement);
+    checkSequence(last.get(accountKey), bankStatement, diagnostics);
+    last.set(accountKey, bankStatement);
   }
   for (const { closing, member } of last.values())
     if (closing.isInterim)
       ofSource
         .of(member)
-        .refuse(closing.line, 'a page is missing after this one', 'SOURCE_STATEMENT_SEQUENCE');
+        .refuse(closing.line, 'a page is missing after this one', 'SOURCE_BANK_STATEMENT_SEQUENCE');
 }
 
 /**
@@ -217,7 +220,7 @@ function checkSequence(
   const follows = closed === amount || closed === null || amount === null;
   const skips = (count: 'number' | 'page'): boolean => !!before?.[count] && next[count] > before[count] + 1;
   if (isInterim !== (before?.closing.isInterim ?? false) || (isInterim && (!follows || skips('page'))))
-    diagnostics.refuse(line, 'a page is missing before this one', 'SOURCE_STATEMENT_SEQUENCE');
+    diagnostics.refuse(line, 'a page is missing before this one', 'SOURCE_BANK_STATEMENT_SEQUENCE');
   if (before && !follows)
     diagnostics.note(
       line,
@@ -232,15 +235,15 @@ function checkSequence(
  * statements. Such entries would otherwise silently count twice. Comparing ids is not enough: a copy may have
  * its own id, and a monthly statement repeats the entries of the daily ones.
  */
-function checkRepeats(statements: readonly BankStatement[], diagnostics: Diagnostics): void {
+function checkRepeats(bankStatements: readonly BankStatement[], diagnostics: Diagnostics): void {
   const seen = new Set<string>();
   /**
-   * The index in `statements` of the first page of each account's current statement. `origins` maps each
+   * The index in `bankStatements` of the first page of each account's current statement. `origins` maps each
    * entry to that index for the statement in which the entry first appeared.
    */
   const current = new Map<string, number>();
   const origins = new Map<string, number>();
-  for (const [place, { id, account, opening, closing, entries, member }] of statements.entries()) {
+  for (const [place, { id, account, opening, closing, entries, member }] of bankStatements.entries()) {
     const accountKey = `${opening.currency} ${account}`;
     if (!opening.isInterim || !current.has(accountKey)) current.set(accountKey, place);
     const again = entries.filter(({ booked, amount, bankReference, ownerReference }) => {
@@ -268,7 +271,7 @@ function checkRepeats(statements: readonly BankStatement[], diagnostics: Diagnos
         .refuse(
           opening.line,
           'this statement is in the file twice: remove one copy',
-          'SOURCE_STATEMENT_SEQUENCE',
+          'SOURCE_BANK_STATEMENT_SEQUENCE',
         );
     seen.add(outline).add(`${outline}\n${id}`);
     for (const { line } of again)

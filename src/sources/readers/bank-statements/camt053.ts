@@ -33,21 +33,21 @@ const LAST_KNOWN_VERSION = 13;
 interface Message {
   readonly name: string;
   readonly root: string;
-  readonly statement: string;
+  readonly bankStatement: string;
   readonly needsBalances: boolean;
 }
 
 const MESSAGES: readonly Message[] = [
-  { name: 'camt.052', root: 'BkToCstmrAcctRpt', statement: 'Rpt', needsBalances: false },
-  { name: 'camt.053', root: 'BkToCstmrStmt', statement: 'Stmt', needsBalances: true },
-  { name: 'camt.054', root: 'BkToCstmrDbtCdtNtfctn', statement: 'Ntfctn', needsBalances: false },
+  { name: 'camt.052', root: 'BkToCstmrAcctRpt', bankStatement: 'Rpt', needsBalances: false },
+  { name: 'camt.053', root: 'BkToCstmrStmt', bankStatement: 'Stmt', needsBalances: true },
+  { name: 'camt.054', root: 'BkToCstmrDbtCdtNtfctn', bankStatement: 'Ntfctn', needsBalances: false },
 ];
 const PARTS = new Set(
-  MESSAGES.flatMap(({ root, statement }) =>
+  MESSAGES.flatMap(({ root, bankStatement }) =>
     [
       'GrpHdr',
-      statement,
-      ...['Bal', 'Ntry', 'Ntry/NtryDtls/TxDtls'].map((path) => `${statement}/${path}`),
+      bankStatement,
+      ...['Bal', 'Ntry', 'Ntry/NtryDtls/TxDtls'].map((path) => `${bankStatement}/${path}`),
     ].map((path) => `/Document/${root}/${path}`),
   ),
 );
@@ -171,7 +171,7 @@ class Section {
  * reads, but does not check the rest against the XSD. Methods throw {@link BankStatementError}.
  */
 export class CamtParser {
-  readonly #statements: BankStatement[] = [];
+  readonly #bankStatements: BankStatement[] = [];
   /** The open elements. The text of one with children is null, because camt has no mixed content. */
   readonly #open: { readonly path: string; text: string | null }[] = [];
   readonly #parts: Section[] = [];
@@ -252,12 +252,12 @@ export class CamtParser {
     else if (path.endsWith('/Ntry')) this.#entry(part);
     else if (path.endsWith('/TxDtls')) this.#transaction(part);
     else if (path.endsWith('/GrpHdr')) this.#header(part);
-    else this.#statement(part);
+    else this.#bankStatement(part);
   }
 
   /** Returns the statements that were completed since the last call. */
-  takeStatements(): BankStatement[] {
-    return this.#statements.splice(0);
+  takeBankStatements(): BankStatement[] {
+    return this.#bankStatements.splice(0);
   }
 
   /** Checks that the last message has all its pages. */
@@ -266,7 +266,7 @@ export class CamtParser {
     page?.diagnostics.refuse(
       page.line,
       'a page is missing after this one: add it',
-      'SOURCE_STATEMENT_SEQUENCE',
+      'SOURCE_BANK_STATEMENT_SEQUENCE',
     );
   }
 
@@ -296,7 +296,7 @@ export class CamtParser {
       diagnostics.refuse(
         part.line,
         'a page is missing before this one: add it, or put the pages in order',
-        'SOURCE_STATEMENT_SEQUENCE',
+        'SOURCE_BANK_STATEMENT_SEQUENCE',
       );
     const isLast = part.flag('MsgPgntn/LastPgInd', true);
     this.#unfinished = isLast ? undefined : { number, line: part.line, diagnostics };
@@ -359,10 +359,10 @@ export class CamtParser {
     return [bookingOf(entry, undefined)];
   }
 
-  #statement(part: Section): void {
+  #bankStatement(part: Section): void {
     this.#count(part);
-    const { statement, needsBalances } = this.#message!;
-    const page = part.one(`${statement}Pgntn/PgNb`);
+    const { bankStatement, needsBalances } = this.#message!;
+    const page = part.one(`${bankStatement}Pgntn/PgNb`);
     const typed = (code: string): Section[] =>
       this.#balances.filter((each) => each.one('Tp/CdOrPrtry/Cd') === code);
     const only = (...codes: string[]): Section | undefined => {
@@ -392,7 +392,7 @@ export class CamtParser {
       isInterim: isPaged || (needsBalances && (!isFinal || found?.one('Tp/SubTp/Cd') === 'INTM')),
     });
     const opening = balance(opens, opens === first, Number(page) > 1);
-    const closing = balance(closes, closes === last, !part.flag(`${statement}Pgntn/LastPgInd`, true));
+    const closing = balance(closes, closes === last, !part.flag(`${bankStatement}Pgntn/LastPgInd`, true));
     const foreign = this.#listed.find((entry) => entry.isBooked && entry.currency !== currency);
     if (foreign)
       this.diagnostics.refuse(foreign.line, `the entry is not in the currency of the account; ${ASK_BANK}`);
@@ -400,7 +400,7 @@ export class CamtParser {
     const isPage = opening.isInterim || closing.isInterim || (!needsBalances && this.#isMessagePaged);
     if (!isPage) this.#checkSummary(part);
     const account = part.one('Acct/Id/IBAN', 'Acct/Id/Othr/Id') || part.refuse('there is no account');
-    this.#statements.push({
+    this.#bankStatements.push({
       id: `${part.one('Id')} ${page}`,
       account,
       number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
@@ -436,7 +436,7 @@ export class CamtParser {
         this.diagnostics.refuse(
           part.line,
           `the entries do not have the count or sum that ${name} states; ${ASK_BANK}`,
-          'SOURCE_STATEMENT_UNBALANCED',
+          'SOURCE_BANK_STATEMENT_UNBALANCED',
         );
     }
   }
@@ -468,7 +468,7 @@ function splitBatch(entry: Section, transactions: readonly Section[], diagnostic
     diagnostics.refuse(
       entry.line,
       `the transactions do not add up to their entry; ${KEEP_BATCHES}`,
-      'SOURCE_STATEMENT_UNBALANCED',
+      'SOURCE_BANK_STATEMENT_UNBALANCED',
     );
   return bookings;
 }

@@ -7,8 +7,8 @@ import {
   type Diagnostics,
 } from './bank-statement.js';
 import { balanceDateOf, bookingDateOf, type Period, valueDateOf } from './mt940-dates.js';
+import { AMOUNT, joinTexts, splitEntryLine } from './mt940-entry-line.js';
 import { fieldsOf, type MessageField, REMEDY } from './mt940-fields.js';
-import { AMOUNT, joinTexts, splitStatementLine } from './mt940-statement-line.js';
 
 /** The columns that only MT940 provides: the supplementary details of field 61, and field 86. */
 export const MT940_TEXTS: readonly string[] = ['details', 'information'];
@@ -33,7 +33,7 @@ interface Page {
   readonly closing: DatedBalance;
 }
 
-interface Statement extends BankStatement {
+interface Mt940BankStatement extends BankStatement {
   readonly opening: DatedBalance;
   readonly closing: DatedBalance;
   readonly entries: readonly (Booking & Amount)[];
@@ -61,9 +61,9 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
   if (fields[0])
     diagnostics.refuse(fields[0].line, `what begins here has no closing balance (:62F:): ${REMEDY}`);
   const periods = periodsOf(pages);
-  const statements = pages.map((page, i) => statementOf(page, periods[i]!, diagnostics));
-  checkWholeAmounts(statements, diagnostics);
-  return statements;
+  const bankStatements = pages.map((page, i) => bankStatementOf(page, periods[i]!, diagnostics));
+  checkWholeAmounts(bankStatements, diagnostics);
+  return bankStatements;
 }
 
 function pageOf(fields: readonly MessageField[], diagnostics: Diagnostics): Page {
@@ -90,11 +90,11 @@ function periodsOf(pages: readonly Page[]): Period[] {
   });
 }
 
-function statementOf(
+function bankStatementOf(
   { fields, account, opening, closing }: Page,
   period: Period,
   diagnostics: Diagnostics,
-): Statement {
+): Mt940BankStatement {
   const entries: (Booking & Amount)[] = [];
   for (const field of fields) {
     if (field.tag === '61') entries.push(entryOf(field, period, diagnostics));
@@ -135,7 +135,7 @@ function amountOf(text: string, isDebit: boolean, line: number, diagnostics: Dia
 
 function entryOf(field: MessageField, period: Period, diagnostics: Diagnostics): Booking & Amount {
   const { line } = field;
-  const written = splitStatementLine(field, diagnostics);
+  const written = splitEntryLine(field, diagnostics);
   const { mark, entryDate } = written;
   const valueDate = valueDateOf(written.valueDate, line, diagnostics);
   return {
@@ -157,12 +157,12 @@ function entryOf(field: MessageField, period: Period, diagnostics: Diagnostics):
  * statement's amounts without a comma cancel out, it balances in either unit. One statement in which they do
  * not cancel out settles the unit for the file.
  */
-function checkWholeAmounts(statements: readonly Statement[], diagnostics: Diagnostics): void {
+function checkWholeAmounts(bankStatements: readonly Mt940BankStatement[], diagnostics: Diagnostics): void {
   const whole = ({ amount, hasComma }: Amount): bigint => (hasComma ? 0n : amount);
-  const showsUnit = ({ opening, closing, entries }: Statement): boolean =>
+  const showsUnit = ({ opening, closing, entries }: Mt940BankStatement): boolean =>
     entries.reduce((sum, entry) => sum + whole(entry), whole(opening)) !== whole(closing);
-  if (statements.some(showsUnit)) return;
-  for (const { opening, entries } of statements) {
+  if (bankStatements.some(showsUnit)) return;
+  for (const { opening, entries } of bankStatements) {
     const doubtful = entries.find((entry) => whole(entry) !== 0n);
     if (doubtful && !WHOLE_CURRENCY.test(opening.currency))
       diagnostics.refuse(

@@ -9,15 +9,15 @@ import { importOptional, sourceError } from '../../source-error.js';
 import { readWholeFile } from '../../source-file.js';
 import { type TableError, tableError } from '../../table-error.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
-import { type BankStatement, Diagnostics, lastBalances, statementTable } from './bank-statement.js';
+import {
+  type BankStatementFile,
+  type BankStatementFormat,
+  inSequence,
+  listBankStatementFiles,
+} from './archive.js';
+import { type BankStatement, bankStatementTable, Diagnostics, lastBalances } from './bank-statement.js';
 import { CAMT053_TEXTS, CamtParser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
-import {
-  inSequence,
-  listStatementFiles,
-  type StatementFile,
-  type StatementFormat,
-} from './statement-archive.js';
 import { declaredLabel, ENCODING_REMEDY, xmlEncoding } from './xml-encoding.js';
 
 /**
@@ -31,7 +31,7 @@ const MAX_ATTRIBUTES = 256;
 
 /** The statements of all files of a source, and the notices about their encoding. */
 interface Contents {
-  readonly statements: BankStatement[];
+  readonly bankStatements: BankStatement[];
   readonly notices: string[];
 }
 
@@ -43,12 +43,12 @@ const FORMATS = {
 /**
  * Opens a file of bank statements as a table of their entries: up to 32 MiB of SWIFT MT940, or 256 MiB of ISO
  * 20022 camt.052, camt.053 or camt.054. The whole file is read and checked against its balances before any
- * row is returned. `statementSchema` provides matching schemas.
+ * row is returned. `bankStatementSchema` provides matching schemas.
  * @throws `BankStatementError`, `SourceError`, `TableError`
  */
-export async function openStatements(
+export async function openBankStatements(
   path: string,
-  format: StatementFormat,
+  format: BankStatementFormat,
   { dialect }: SourceOptions,
 ): Promise<Source> {
   expectSupportedOptions(path, { dialect });
@@ -60,47 +60,50 @@ export async function openStatements(
 }
 
 /**
- * Opens a ZIP archive of statement files like {@link openStatements}, as if they were one file in the order
+ * Opens a ZIP archive of statement files like {@link openBankStatements}, as if they were one file in the order
  * of their dates. The size limit applies to the unpacked files together. It needs the optional package
  * `yauzl`.
  * @param named the format of every member; by default their extensions tell it
  * @throws `BankStatementError`, `SourceError`, `TableError`
  */
-export async function openStatementArchive(
+export async function openBankStatementArchive(
   path: string,
-  named: StatementFormat | undefined,
+  named: BankStatementFormat | undefined,
   { dialect }: SourceOptions,
 ): Promise<Source> {
   expectSupportedOptions(path, { dialect });
   const diagnostics = new Diagnostics(path);
-  const { format, files } = await listStatementFiles(path, named, diagnostics);
+  const { format, files } = await listBankStatementFiles(path, named, diagnostics);
   const { maxBytes, read } = FORMATS[format];
   if (files.reduce((sum, { size }) => sum + size, 0) > maxBytes)
     sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${maxBytes} bytes: pack fewer days`);
-  const { statements, notices } = await read(files, dialect);
-  return sourceOf(format, { statements: inSequence(statements), notices }, diagnostics, dialect);
+  const { bankStatements, notices } = await read(files, dialect);
+  return sourceOf(format, { bankStatements: inSequence(bankStatements), notices }, diagnostics, dialect);
 }
 
 function sourceOf(
-  format: StatementFormat,
-  { statements, notices }: Contents,
+  format: BankStatementFormat,
+  { bankStatements, notices }: Contents,
   diagnostics: Diagnostics,
   dialect: Dialect | undefined,
 ): Source {
-  const { header, rows } = statementTable(statements, FORMATS[format].texts, diagnostics);
+  const { header, rows } = bankStatementTable(bankStatements, FORMATS[format].texts, diagnostics);
   return {
     name: diagnostics.file,
     header,
     dialect,
     notices: [...notices, ...diagnostics.notices],
-    balances: lastBalances(statements),
+    balances: lastBalances(bankStatements),
     batches: () => inBatches(rows),
     close: async () => {},
   };
 }
 
-async function readMt940(files: readonly StatementFile[], dialect: Dialect | undefined): Promise<Contents> {
-  const statements: BankStatement[][] = [];
+async function readMt940(
+  files: readonly BankStatementFile[],
+  dialect: Dialect | undefined,
+): Promise<Contents> {
+  const bankStatements: BankStatement[][] = [];
   const notices: string[] = [];
   for (const { diagnostics, read } of files) {
     const { file, member } = diagnostics;
@@ -108,17 +111,20 @@ async function readMt940(files: readonly StatementFile[], dialect: Dialect | und
     // The first notice about the encoding stands for all members of an archive.
     if (notices.length === 0)
       notices.push(...decoded.notices.map((notice) => (member ? `${member}: ${notice}` : notice)));
-    statements.push(ofFile(parseMt940(decoded.text, diagnostics), diagnostics));
+    bankStatements.push(ofFile(parseMt940(decoded.text, diagnostics), diagnostics));
   }
-  return { statements: statements.flat(), notices };
+  return { bankStatements: bankStatements.flat(), notices };
 }
 
 /**
  * Reads camt files with the optional package `saxes`. A file may contain several documents that each start
  * with `<?xml`. A DOCTYPE is refused, so no custom entity is expanded or fetched.
  */
-async function readCamt(files: readonly StatementFile[], dialect: Dialect | undefined): Promise<Contents> {
-  const statements: BankStatement[][] = [];
+async function readCamt(
+  files: readonly BankStatementFile[],
+  dialect: Dialect | undefined,
+): Promise<Contents> {
+  const bankStatements: BankStatement[][] = [];
   const first = files[0]!.diagnostics;
   const { SaxesParser } = await importOptional(first.file, 'saxes', import('saxes'));
   const camt = new CamtParser(first, dialect?.splitBatches ?? false);
@@ -174,16 +180,16 @@ async function readCamt(files: readonly StatementFile[], dialect: Dialect | unde
       parser.close();
       before += lines;
     }
-    statements.push(ofFile(camt.takeStatements(), diagnostics));
+    bankStatements.push(ofFile(camt.takeBankStatements(), diagnostics));
   }
   camt.end();
-  return { statements: statements.flat(), notices: [] };
+  return { bankStatements: bankStatements.flat(), notices: [] };
 }
 
 /** Marks statements with the member that they come from, and refuses a file that has none. */
-function ofFile(statements: readonly BankStatement[], diagnostics: Diagnostics): BankStatement[] {
-  if (statements.length === 0) diagnostics.refuse(1, 'there is no statement in the file');
-  return statements.map((statement) => ({ ...statement, member: diagnostics.member }));
+function ofFile(bankStatements: readonly BankStatement[], diagnostics: Diagnostics): BankStatement[] {
+  if (bankStatements.length === 0) diagnostics.refuse(1, 'there is no statement in the file');
+  return bankStatements.map((bankStatement) => ({ ...bankStatement, member: diagnostics.member }));
 }
 
 function xmlTextOf(bytes: Buffer, ofDialect: Encoding | null, diagnostics: Diagnostics): string {

@@ -3,7 +3,12 @@ import { CAMT053_TEXTS } from './camt053.js';
 import { MT940_TEXTS } from './mt940.js';
 
 /** The names of the built-in schemas for bank statements. */
-export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-amount', 'camt053', 'mt940'];
+export const BANK_STATEMENT_SCHEMAS: readonly string[] = [
+  'statement',
+  'statement-by-amount',
+  'camt053',
+  'mt940',
+];
 
 /**
  * Returns a built-in schema for bank statements, as JSON that you can change and pass to `parseSchema`. Amounts have
@@ -17,8 +22,9 @@ export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-
  * @category Formats
  * @experimental
  */
-export function statementSchema(name: string): Record<string, unknown> {
-  if (!STATEMENT_SCHEMAS.includes(name)) schemaError('name', `is none of ${STATEMENT_SCHEMAS.join(', ')}`);
+export function bankStatementSchema(name: string): Record<string, unknown> {
+  if (!BANK_STATEMENT_SCHEMAS.includes(name))
+    schemaError('name', `is none of ${BANK_STATEMENT_SCHEMAS.join(', ')}`);
   const amount = { type: 'decimal', scale: 3 };
   const isByAmount = name === 'statement-by-amount';
   const occurrence = isByAmount ? 'amount_occurrence' : 'occurrence';

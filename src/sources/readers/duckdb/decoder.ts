@@ -29,11 +29,11 @@ export async function decode(
   const connection = await instance.connect();
   await connection.run('SET lock_configuration = true; BEGIN');
   const query = chosen ?? (await onlyTable(connection, path));
-  const statement = await connection.prepare(query);
-  if (statement.statementType !== StatementType.SELECT)
+  const prepared = await connection.prepare(query);
+  if (prepared.statementType !== StatementType.SELECT)
     sourceError('SOURCE_INVALID', path, 'the query is not a SELECT');
-  const names = Array.from({ length: statement.columnCount }, (_, i) => statement.columnName(i));
-  const types = names.map((_, i) => statement.columnType(i).toString());
+  const names = Array.from({ length: prepared.columnCount }, (_, i) => prepared.columnName(i));
+  const types = names.map((_, i) => prepared.columnType(i).toString());
   const typed = types.map((type) => TYPED.test(type) || (acceptsFloats && FLOAT.test(type)));
   const from = `FROM (${query}\n) AS records(${names.map((_, i) => `c${i}`).join(', ')})`;
   return {

@@ -9,7 +9,7 @@ import {
   type PairStep,
 } from '../../../../src/matching/core/pair/session.js';
 import type { BookRow, ManualAction, PairInput } from '../../../../src/matching/core/types.js';
-import { createTestConsortium } from '../../../../src/sim/run/test-consortium.js';
+import { createTestConsortium } from '../../../../src/sim/simulate/test-consortium.js';
 
 export const schema = defineSchema({
   name: 'payments',

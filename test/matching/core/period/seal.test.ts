@@ -16,7 +16,7 @@ import {
   twoPartySeal,
   verifyPeriodSeal,
 } from '../../../../src/matching/core/period/seal.js';
-import type { Statements } from '../../../../src/matching/core/period/statement.js';
+import type { PeriodStatements } from '../../../../src/matching/core/period/statement.js';
 import { signStatement } from '../../../../src/matching/core/signing.js';
 import { codeOf } from '../../../code-of.js';
 import { MemoryState } from './memory-state.js';
@@ -25,7 +25,7 @@ import { consortiumOf, Network, suite } from './network.js';
 const { manifest, secrets } = consortiumOf(4);
 const naming = (...pairs: number[]) => ({ pairs, root: new Uint8Array(32) });
 /** Bank 2 names bank 1 and itself in vain, and bank 3 is absent. */
-const STATEMENTS: Statements = [naming(1, 2, 3), naming(0), naming(0, 1, 2), null];
+const STATEMENTS: PeriodStatements = [naming(1, 2, 3), naming(0), naming(0, 1, 2), null];
 
 function sealBy(signers: number[], statements = STATEMENTS): ConsortiumSeal {
   const digest = sealDigest(manifest, 1, statements);

@@ -4,23 +4,23 @@ import {
   maxNewViewBytes,
   messageCodec,
   type PbftNewView,
-  type SignedClaims,
-  type ViewChangeClaims,
+  type SignedSummary,
+  type ViewChangeSummary,
 } from '../../../../src/replication/core/pbft/messages.js';
 import {
-  claimsOf,
   highestCertificates,
   NULL_REQUEST,
   newViewStatement,
+  summaryOf,
   viewChangeStatement,
 } from '../../../../src/replication/core/pbft/new-view.js';
 import { digestOf, type PbftCommittee } from '../../../../src/replication/core/pbft/statements.js';
 import { A, B, Cluster, isKind, ROOT, said, status } from './cluster.js';
 
-const reportOf = (member: PbftCommittee, view: number, claims: ViewChangeClaims): SignedClaims => ({
-  ...claims,
+const reportOf = (member: PbftCommittee, view: number, summary: ViewChangeSummary): SignedSummary => ({
+  ...summary,
   replica: member.self,
-  signature: member.sign(viewChangeStatement(view, claims)).signature,
+  signature: member.sign(viewChangeStatement(view, summary)).signature,
 });
 const signedBy = (member: PbftCommittee, body: PbftNewView) =>
   ({ type: 'new-view', ...body, signature: member.sign(newViewStatement(body)).signature }) as const;
@@ -81,7 +81,7 @@ describe('a view change of PBFT', () => {
       type: 'view-change',
       view: 1,
       proofs,
-      signature: reportOf(c.members[0]!, 1, claimsOf(proofs)).signature,
+      signature: reportOf(c.members[0]!, 1, summaryOf(proofs)).signature,
     });
     c.timeOut(2, 3);
     c.propose(1, B);
@@ -147,7 +147,7 @@ describe('a new view of PBFT', () => {
   const prepared = (view: number, index: number) => keys.certificate(said('prepare', view, index, A));
   const proofs = { checkpoint: keys.certificate(said('checkpoint', 0, 5, A)), prepared: [prepared(1, 7)] };
   const reportsFor = (view: number) =>
-    keys.members.slice(0, 3).map((each) => reportOf(each, view, claimsOf(proofs)));
+    keys.members.slice(0, 3).map((each) => reportOf(each, view, summaryOf(proofs)));
   const viewChanges = reportsFor(2);
   const sound = { view: 2, viewChanges, ...proofs };
 
@@ -190,7 +190,7 @@ describe('a new view of PBFT', () => {
         c.certificate(said('prepare', far - 1, far + 1 + i, A)),
       ),
     };
-    const all = c.members.slice(0, 67).map((each) => reportOf(each, far, claimsOf(full)));
+    const all = c.members.slice(0, 67).map((each) => reportOf(each, far, summaryOf(full)));
     const message = signedBy(c.members[far % 100]!, { view: far, viewChanges: all, ...full });
     expect(encode(messageCodec, message).length).toBeLessThanOrEqual(maxNewViewBytes(67, 200));
     expect(maxNewViewBytes(67, 200)).toBe(1_118_643);

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { zipSync } from 'fflate';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../../src/data/schema/schema-json.js';
-import { defineDialect, openSource, readSource, statementSchema } from '../../../../src/sources/index.js';
+import { bankStatementSchema, defineDialect, openSource, readSource } from '../../../../src/sources/index.js';
 import { camt, changeOf, dateOf, type Entry, type Layout, NAMESPACES, totalOf } from './camt-writer.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'camt-'));
@@ -366,7 +366,7 @@ describe('a ZIP archive of statements', () => {
       }),
     );
     await expect(
-      readSource(parseSchema(statementSchema('statement')), await openSource(path)),
+      readSource(parseSchema(bankStatementSchema('statement')), await openSource(path)),
     ).rejects.toThrow(/a.zip\/b.xml:6: column "amount"/);
   });
 });

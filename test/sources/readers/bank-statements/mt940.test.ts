@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
+  bankStatementTable,
   Diagnostics,
-  statementTable,
 } from '../../../../src/sources/readers/bank-statements/bank-statement.js';
 import { MT940_TEXTS, parseMt940 } from '../../../../src/sources/readers/bank-statements/mt940.js';
 
 function read(text: string) {
   const diagnostics = new Diagnostics('a.sta');
-  const { header, rows } = statementTable(parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
+  const { header, rows } = bankStatementTable(parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
   return {
     rows: rows.map(({ cells }) => Object.fromEntries(header.cells.map((name, c) => [name, cells[c]]))),
     notices: diagnostics.notices.join('\n'),

@@ -1,8 +1,8 @@
 // The runs of `concordat simulate` whose figures docs/generated/measurements.md lists.
-import { type GeneratedRunOptions, simulationReport } from '../../src/sim/run/generated-run.js';
+import { type GeneratedPlanOptions, simulationReport } from '../../src/sim/simulate/generated-plan.js';
 
 /** The options of each run. The tests repeat the runs of four banks under the `shared` profile. */
-export const RUNS: readonly GeneratedRunOptions[] = [
+export const CASES: readonly GeneratedPlanOptions[] = [
   { banks: 4, records: 1000 },
   { banks: 4, records: 1000, statistics: 'none' },
   { banks: 4, records: 1000, statistics: 'open' },
@@ -34,13 +34,13 @@ export const COLUMNS = [
 ];
 
 /** Returns the options as they are written on the command line. */
-const commandLine = (options: GeneratedRunOptions): string =>
+const commandLine = (options: GeneratedPlanOptions): string =>
   Object.entries(options)
     .map(([name, value]) => `--${name === 'adversaries' ? 'adversary' : name} ${value}`)
     .join(' ');
 
 /** Runs a simulation, and returns one cell for each of `COLUMNS`. */
-export async function measureRun(options: GeneratedRunOptions): Promise<string[]> {
+export async function measureCase(options: GeneratedPlanOptions): Promise<string[]> {
   const { rounds, views, messages, bytes, oprf, naive, keys, disclosed } = await simulationReport(options);
   const figures = [
     rounds,

@@ -4,7 +4,7 @@ import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { payloadLimit } from '../../../src/protocol/slices/slice-payload.js';
-import { datasetsOutcome } from '../../../src/sim/run/datasets-run.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 
 const schema = parseSchema({
   name: 'accounts',

@@ -7,7 +7,7 @@ import type { Diagnostics } from './bank-statement.js';
 import { type MessageField, REMEDY } from './mt940-fields.js';
 
 /** The subfields of field 61 as they are written. Missing ones are empty. */
-export interface StatementLine {
+export interface EntryLine {
   readonly valueDate: string;
   readonly entryDate: string;
   readonly mark: string;
@@ -42,7 +42,7 @@ const REFERENCE_LENGTH = 16;
  * Splits field 61. The caller must check the amount against the balances.
  * @throws `BankStatementError`
  */
-export function splitStatementLine({ line, lines }: MessageField, diagnostics: Diagnostics): StatementLine {
+export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagnostics): EntryLine {
   let [first = '', ...details] = lines;
   for (let breaks = 0; breaks < MAX_BREAKS && isBroken(first, details[0]); breaks++) first += details.shift();
   const refuse = (): never =>

@@ -1,4 +1,4 @@
-// Turns the options of a simulation on generated data into a run.
+// Turns the options of a simulation on generated data into a plan.
 
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
@@ -9,15 +9,15 @@ import type { SimulationReport } from '../../report/model/report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { generateEpochs, type TruthCache } from '../datasets/generate.js';
-import { naiveReport } from './naive-report.js';
 import {
   booleanOption,
   NETWORK_OPTIONS,
   type NetworkOptions,
   networkOf,
-  type RunOptions,
   runConsortium,
-} from './run.js';
+  type SimulationPlan,
+} from './measured-consortium.js';
+import { naiveReport } from './naive-report.js';
 
 /**
  * The size of a generated table of payments, and the errors in the banks' copies of it.
@@ -64,15 +64,15 @@ export interface GeneratedOptions extends DataOptions {
   readonly change?: number;
 }
 
-/** The options of a run on generated data. There is no `functions`, because the generated schema names none. */
-export interface GeneratedRunOptions
+/** The options of a simulation on generated data. There is no `functions`, because the generated schema names none. */
+export interface GeneratedPlanOptions
   extends GeneratedOptions,
     Omit<DryRunOptions, 'functions'>,
     NetworkOptions {
   readonly adversaries?: readonly (string | Adversary)[];
 }
 
-const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true | 'internal'>> = {
+const OPTIONS: Readonly<Record<keyof GeneratedPlanOptions, true | 'internal'>> = {
   banks: true,
   actualFaults: true,
   records: true,
@@ -89,13 +89,13 @@ const OPTIONS: Readonly<Record<keyof GeneratedRunOptions, true | 'internal'>> = 
 
 /**
  * Validates the options, generates the data, and draws the Byzantine banks.
- * @param truths a cache of the true table, for several runs with the same seed
+ * @param truths a cache of the true table, for several simulations with the same seed
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
-export async function planGeneratedRun(
-  options: GeneratedRunOptions,
+export async function planOnGeneratedData(
+  options: GeneratedPlanOptions,
   truths?: TruthCache,
-): Promise<RunOptions> {
+): Promise<SimulationPlan> {
   expectKnownOptions(options, OPTIONS);
   const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
   const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
@@ -161,14 +161,14 @@ export async function planGeneratedRun(
   };
 }
 
-/** Returns only the report of a run on generated data: of the protocol, or of naive broadcast alone. */
+/** Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone. */
 export async function simulationReport({
   protocol = 'concordat',
   ...options
-}: GeneratedRunOptions & { readonly protocol?: 'concordat' | 'naive' } = {}): Promise<SimulationReport> {
+}: GeneratedPlanOptions & { readonly protocol?: 'concordat' | 'naive' } = {}): Promise<SimulationReport> {
   choiceOption('protocol', protocol, ['concordat', 'naive']);
-  const plan = await planGeneratedRun(options);
-  // The baseline is measured unless a run turns it off, so none of its figures is null.
+  const plan = await planOnGeneratedData(options);
+  // The baseline is measured unless a simulation turns it off, so none of its figures is null.
   return protocol === 'naive' ? naiveReport(plan) : (runConsortium(plan).report as SimulationReport);
 }
 

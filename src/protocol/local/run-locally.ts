@@ -59,11 +59,11 @@ const DRAIN_DELTAS = 4;
 /** The number of deliveries between two reports of progress. */
 export const PROGRESS_EVERY = 25;
 
-/** The wall-clock milliseconds of work after which a run returns to the event loop. */
+/** The wall-clock milliseconds of work after which a dry run returns to the event loop. */
 const TURN_MS = 25;
 
 /**
- * The state of a run of `reconcile`, as `onProgress` receives it.
+ * The state of a dry run of `reconcile`, as `onProgress` receives it.
  *
  * @category Reconciling
  * @stable
@@ -84,8 +84,8 @@ export interface ReconcileProgress {
   readonly messages: number;
 }
 
-/** The ways in which a caller observes and stops a run. None of them changes its result. */
-export interface RunControl {
+/** The ways in which a caller observes and stops a dry run. None of them changes its result. */
+export interface DryRunControl {
   /** Returns wall-clock milliseconds, to measure proofs and to pace the returns to the event loop. */
   readonly clock: () => number;
   readonly signal?: AbortSignal | undefined;
@@ -93,7 +93,7 @@ export interface RunControl {
 }
 
 /** Returns a function to await between steps. It lets the event loop run now and then, and throws once aborted. */
-function pacer({ clock, signal }: RunControl): () => Promise<void> {
+function pacer({ clock, signal }: DryRunControl): () => Promise<void> {
   let resumedAt = clock();
   return async () => {
     if (clock() - resumedAt >= TURN_MS) {
@@ -111,7 +111,7 @@ function pacer({ clock, signal }: RunControl): () => Promise<void> {
 export async function runLocally(
   setup: DryRunSetup,
   banks: readonly BankDataset[],
-  control: RunControl,
+  control: DryRunControl,
 ): Promise<{ readonly consortium: Consortium; readonly record: EpochRecord }> {
   const { schema, faults, prover } = setup;
   const pause = pacer(control);
@@ -125,7 +125,7 @@ export async function runLocally(
   const keys: BankKeys[] = [];
   for (const { id } of banks) {
     await pause();
-    // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
+    // The seeded generator is predictable, so an unseeded dry run must not derive its keys from it.
     keys.push(
       setup.seed === null ? freshKeys(suite.bls) : drawKeys(suite.bls, founding.fork(`mnemonic/${id}`)),
     );

@@ -9,10 +9,10 @@ import type { ZipMember } from '../zip.js';
 import type { BankStatement, Diagnostics } from './bank-statement.js';
 
 /** A format of bank statements. */
-export type StatementFormat = 'camt053' | 'mt940';
+export type BankStatementFormat = 'camt053' | 'mt940';
 
 /** The formats of bank statements, by lower-case file extension. */
-export const STATEMENT_FORMATS: Readonly<Record<string, StatementFormat>> = {
+export const BANK_STATEMENT_FORMATS: Readonly<Record<string, BankStatementFormat>> = {
   '.xml': 'camt053',
   '.sta': 'mt940',
   '.mt940': 'mt940',
@@ -20,7 +20,7 @@ export const STATEMENT_FORMATS: Readonly<Record<string, StatementFormat>> = {
 };
 
 /** A file of statements, which may be a member of an archive. */
-export interface StatementFile {
+export interface BankStatementFile {
   readonly diagnostics: Diagnostics;
   readonly size: number;
   read(): Promise<Buffer>;
@@ -35,22 +35,22 @@ const MAX_NAME_LENGTH = 200;
  * @param format the format of every member; by default their extensions tell it
  * @throws `SourceError`
  */
-export async function listStatementFiles(
+export async function listBankStatementFiles(
   path: string,
-  format: StatementFormat | undefined,
+  format: BankStatementFormat | undefined,
   diagnostics: Diagnostics,
-): Promise<{ format: StatementFormat; files: StatementFile[] }> {
+): Promise<{ format: BankStatementFormat; files: BankStatementFile[] }> {
   const { listZip } = await importOptional(path, 'yauzl', import('../zip.js'));
   const bytes = readWholeFile(path, MAX_TABLE_BYTES);
   const members = await listZip(bytes).catch((error) => failed(path, error));
   const { compare } = new Intl.Collator('en', { numeric: true });
-  const files: StatementFile[] = [];
-  let first: { format: StatementFormat; name: string } | undefined;
+  const files: BankStatementFile[] = [];
+  let first: { format: BankStatementFormat; name: string } | undefined;
   for (const member of members.sort((a, b) => compare(a.name, b.name))) {
     if (NO_CONTENT.test(member.name)) continue;
     const name = printable(member.name).slice(-MAX_NAME_LENGTH);
     const own = diagnostics.of(name);
-    const found = format ?? STATEMENT_FORMATS[extname(member.name).toLowerCase()];
+    const found = format ?? BANK_STATEMENT_FORMATS[extname(member.name).toLowerCase()];
     if (!found) {
       own.note(1, 'a file whose extension is not that of a statement is left out');
       continue;
@@ -60,7 +60,7 @@ export async function listStatementFiles(
       sourceError('SOURCE_INVALID', path, `${first.name} and ${name} differ in format: pack them separately`);
     files.push({ diagnostics: own, size: member.size, read: () => unpack(own.file, member) });
   }
-  const endings = Object.keys(STATEMENT_FORMATS).join(', ');
+  const endings = Object.keys(BANK_STATEMENT_FORMATS).join(', ');
   if (!first)
     sourceError(
       'SOURCE_INVALID',
@@ -93,9 +93,9 @@ const printable = (text: string): string => text.replace(/\p{C}/gu, '?');
  * Sorts the statements of an archive by date, number and page, because names such as `31.01.xml` and
  * `01.02.xml` do not give their order. A criterion counts only if every statement has it.
  */
-export function inSequence(statements: readonly BankStatement[]): BankStatement[] {
-  const criteria = (['day', 'number'] as const).filter((name) => statements.every((each) => each[name]));
-  return statements.toSorted((a, b) => {
+export function inSequence(bankStatements: readonly BankStatement[]): BankStatement[] {
+  const criteria = (['day', 'number'] as const).filter((name) => bankStatements.every((each) => each[name]));
+  return bankStatements.toSorted((a, b) => {
     const name = criteria.find((each) => a[each] !== b[each]);
     if (name) return Number(a[name]) - Number(b[name]);
     return criteria.includes('number') ? (a.page || 0) - (b.page || 0) : 0;

@@ -6,7 +6,7 @@ import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import type { ProtocolMessageType } from '../../../src/sim/adversaries/protocol-message.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { generateDatasets } from '../../../src/sim/run/generate-datasets.js';
+import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js';
 import { reconcile, Simulation, simulate } from '../remembered.js';
 
 const { schema, datasets, truth } = generateDatasets({

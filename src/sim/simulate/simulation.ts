@@ -5,8 +5,8 @@ import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { type BankDataset, bankIndexOf } from '../../protocol/local/options.js';
 import type { Outage } from '../hosts/consortium-options.js';
-import { type DatasetsRunOptions, planDatasetsRun } from './datasets-run.js';
-import { ConsortiumRun, type RunOptions } from './run.js';
+import { type DatasetsPlanOptions, planOnDatasets } from './datasets-plan.js';
+import { MeasuredConsortium, type SimulationPlan } from './measured-consortium.js';
 import {
   refuseInternalOptions,
   type SimulateDatasetsOptions,
@@ -47,15 +47,15 @@ export interface SimulationOptions<S extends Schema = Schema> extends SimulateDa
  * @stable
  */
 export class Simulation<S extends Schema = Schema> {
-  readonly #run: ConsortiumRun;
+  readonly #measured: MeasuredConsortium;
   readonly #schema: Schema;
   #banks: readonly BankDataset[];
 
-  private constructor(plan: RunOptions) {
+  private constructor(plan: SimulationPlan) {
     // JavaScript has no private constructors.
     if (!Array.isArray(plan?.epochs))
       optionError('new Simulation', 'is not supported; await Simulation.create(options)');
-    this.#run = new ConsortiumRun(plan);
+    this.#measured = new MeasuredConsortium(plan);
     this.#schema = plan.schema;
     this.#banks = plan.epochs[0]!;
   }
@@ -68,18 +68,18 @@ export class Simulation<S extends Schema = Schema> {
   static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
     refuseInternalOptions(options);
     const { outages = [], ...rest } = options;
-    const plan = await planDatasetsRun(rest as unknown as DatasetsRunOptions);
+    const plan = await planOnDatasets(rest as unknown as DatasetsPlanOptions);
     return new Simulation({ ...plan, outages: checkOutages(outages, plan) });
   }
 
   /** The simulated time since the start, in milliseconds. */
   get now(): number {
-    return this.#run.consortium.now;
+    return this.#measured.consortium.now;
   }
 
-  /** A SHA-256 chain over all events so far, in hexadecimal. Two runs with the same digest behaved identically. */
+  /** A SHA-256 chain over all events so far, in hexadecimal. Two simulations with the same digest behaved identically. */
   get traceDigest(): string {
-    return this.#run.consortium.traceDigest;
+    return this.#measured.consortium.traceDigest;
   }
 
   /**
@@ -88,7 +88,7 @@ export class Simulation<S extends Schema = Schema> {
    * @throws `OPTION_INVALID`; `SIMULATION_STUCK` if the previous epoch did not end
    */
   runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): SimulationResult<S> {
-    const { last } = this.#run;
+    const { last } = this.#measured;
     if (last && !last.complete)
       throw new ConcordatError(
         { code: 'SIMULATION_STUCK', epoch: last.epoch },
@@ -104,12 +104,12 @@ export class Simulation<S extends Schema = Schema> {
       banks[index] = { id, dataset };
     }
     this.#banks = banks;
-    this.#run.runEpoch(banks);
-    return simulationResult(this.#run.finish());
+    this.#measured.runEpoch(banks);
+    return simulationResult(this.#measured.finish());
   }
 }
 
-function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: RunOptions): Outage[] {
+function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: SimulationPlan): Outage[] {
   if (!Array.isArray(outages as unknown)) optionError('outages', 'is not a list');
   return outages.map((outage) => {
     expectKnownOptions(outage, { bank: true, from: true, until: true });

@@ -8,7 +8,7 @@ import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { LocalRunOptions } from '../../../src/protocol/local/options.js';
+import type { DatasetsOptions } from '../../../src/protocol/local/options.js';
 import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -45,7 +45,7 @@ const datasets = Object.fromEntries(
 /** The largest number but the f largest: no f Byzantine banks can raise it above what an honest bank says. */
 const highestButF: FieldRule = ({ sorted, faults }) => sorted.at(-1 - faults);
 
-const run = (options: Partial<LocalRunOptions> = {}): Promise<ReconcileOutcome> =>
+const run = (options: Partial<DatasetsOptions> = {}): Promise<ReconcileOutcome> =>
   datasetsOutcome({ schema, datasets, ...options });
 const cellOf = ({ result }: ReconcileOutcome, id: bigint, field: number) =>
   sortedRows(result!).find(({ values }) => values[0] === id)?.values[field];

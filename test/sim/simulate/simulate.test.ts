@@ -8,7 +8,7 @@ import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import type { GeneratedRunOptions } from '../../../src/sim/run/generated-run.js';
+import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
 import { loadRememberingBls, SimulatedConsortium, simulationReport } from '../remembered.js';
 import { expectSound } from './sound-report.js';
 
@@ -144,7 +144,7 @@ describe('a run without faults', () => {
 });
 
 describe('the seed', () => {
-  const options: GeneratedRunOptions = { ...small, adversaries: ['equivocate'], network: 'lossy' };
+  const options: GeneratedPlanOptions = { ...small, adversaries: ['equivocate'], network: 'lossy' };
 
   it('decides every figure of the report', async () => {
     const [one, two, other] = [
@@ -299,7 +299,7 @@ describe('more Byzantine banks than are borne', () => {
 describe('options that make no sense', () => {
   const failure = async (options: unknown): Promise<unknown> => {
     try {
-      await simulationReport(options as GeneratedRunOptions);
+      await simulationReport(options as GeneratedPlanOptions);
     } catch (error) {
       if (isConcordatError(error)) return error.detail;
       throw error;

@@ -2,7 +2,7 @@ import { expectKnownOptions } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Random } from '../../protocol/local/random.js';
 import { generate, type PaymentsSchema } from '../datasets/generate.js';
-import { checkDataOptions, type DataOptions } from './generated-run.js';
+import { checkDataOptions, type DataOptions } from './generated-plan.js';
 import { expectBankNames } from './test-consortium.js';
 
 /**

@@ -44,7 +44,7 @@ export interface Attacker {
 }
 
 /** The observations of one run. */
-export interface ObservedRun {
+export interface ObservedSimulation {
   readonly cell: Cell;
   readonly faults: number;
   readonly manifest: Manifest;
@@ -68,7 +68,7 @@ const schedules = new Map<string, readonly number[]>();
  * Runs one epoch in which every tenth key is disputed, with as many Byzantine banks as the consortium
  * tolerates.
  */
-export function runCell(cell: Cell): ObservedRun {
+export function runCell(cell: Cell): ObservedSimulation {
   const { banks, seed, mix, statistics } = cell;
   const faults = maxFaults(banks);
   const network = networkPreset('synchronous', { banks });

@@ -12,9 +12,9 @@ import { shownResult } from '../../report/model/revealed.js';
 import type { AdversaryName } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { PaymentsSchema } from '../datasets/generate.js';
-import { type DatasetsRunOptions, planDatasetsRun } from './datasets-run.js';
-import { type GeneratedOptions, type GeneratedRunOptions, planGeneratedRun } from './generated-run.js';
-import { type NetworkOptions, type Run, runConsortium } from './run.js';
+import { type DatasetsPlanOptions, planOnDatasets } from './datasets-plan.js';
+import { type GeneratedOptions, type GeneratedPlanOptions, planOnGeneratedData } from './generated-plan.js';
+import { type FinishedSimulation, type NetworkOptions, runConsortium } from './measured-consortium.js';
 
 /**
  * The settings of the simulated consortium and its network, which every simulation takes whatever its data.
@@ -51,7 +51,7 @@ export interface ConsortiumSettings extends NetworkOptions {
    * @experimental
    */
   readonly prover?: DryRunProver;
-  /** Called with a short description of each stage of the run. */
+  /** Called with a short description of each stage of the simulation. */
   readonly onProgress?: (text: string) => void;
 }
 
@@ -123,7 +123,7 @@ export interface SimulationResult<S extends Schema = Schema> extends ReconciledT
  * on a simulated network, under the given adversaries. A checker watches the guarantees and lists what it finds in
  * `report.violations`. The report also has the bytes of naive broadcast on the same data, and a lower bound.
  *
- * The same options and seed give the same result, except for `report.durationMs`. The run occupies the calling
+ * The same options and seed give the same result, except for `report.durationMs`. The simulation occupies the calling
  * thread until it ends. For datasets of your own without adversaries or measurements, `reconcile` is faster.
  *
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
@@ -169,13 +169,13 @@ export async function simulate(
   refuseInternalOptions(options);
   const plan =
     'datasets' in options || 'schema' in options
-      ? await planDatasetsRun(options as DatasetsRunOptions)
-      : await planGeneratedRun(options as GeneratedRunOptions);
+      ? await planOnDatasets(options as DatasetsPlanOptions)
+      : await planOnGeneratedData(options as GeneratedPlanOptions);
   return simulationResult(runConsortium(plan));
 }
 
 /**
- * Refuses the options of a run that only the command line and tests may use.
+ * Refuses the options of a simulation that only the command line and tests may use.
  * @throws `OPTION_INVALID`
  */
 export function refuseInternalOptions(options: object): void {
@@ -183,20 +183,25 @@ export function refuseInternalOptions(options: object): void {
   for (const name of ['baseline', 'reconcile']) if (name in options) optionError(name, 'is not an option');
 }
 
-/** Returns the result of a run in which the baseline was measured, as an honest bank holds it. */
-export function simulationResult<S extends Schema>(run: Run): SimulationResult<S> {
-  const { manifest } = run.consortium;
+/** Returns the result of a simulation in which the baseline was measured, as an honest bank holds it. */
+export function simulationResult<S extends Schema>(finished: FinishedSimulation): SimulationResult<S> {
+  const { manifest } = finished.consortium;
   const ids = manifest.banks.map(({ id }) => id);
-  const result = shownResult(run.last, ids, run.setup.reportOf ?? null, (bank) => !run.adversaries.has(bank));
+  const result = shownResult(
+    finished.last,
+    ids,
+    finished.setup.reportOf ?? null,
+    (bank) => !finished.adversaries.has(bank),
+  );
   return {
     ...reconciledTable(
-      run.setup.schema as S,
+      finished.setup.schema as S,
       result?.shown ?? { breaks: [], explanations: [] },
       result ? resultRows(result.outcome) : [],
     ),
-    report: run.report as SimulationReport,
+    report: finished.report as SimulationReport,
     manifest: manifestDocument(manifest),
     seal: result && sealDocument(manifest, result.seal),
-    timeline: run.timeline,
+    timeline: finished.timeline,
   };
 }

@@ -6,10 +6,10 @@ import { choiceOption, expectKnownOptions, integerOption, optionError } from '..
 import type { Dataset } from '../../data/records/dataset.js';
 import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
-import { PROGRESS_EVERY } from '../../protocol/local/local-run.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
-import { dryRunReport, type FinishedRun, wallClock } from '../../report/model/dry-run-report.js';
+import { PROGRESS_EVERY } from '../../protocol/local/run-locally.js';
+import { dryRunReport, type FinishedDryRun, wallClock } from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
 import type { Adversary } from '../adversaries/adversary.js';
@@ -91,8 +91,8 @@ export function networkOf(
   });
 }
 
-/** The validated options of a simulated run. */
-export interface RunOptions extends DryRunSetup {
+/** The validated options of a simulation. */
+export interface SimulationPlan extends DryRunSetup {
   /** The banks and their records, for each epoch in turn. */
   readonly epochs: readonly (readonly BankDataset[])[];
   /** The true records of each epoch, where they are known. */
@@ -102,7 +102,7 @@ export interface RunOptions extends DryRunSetup {
   /** True if a bank without an adversary is known to be honest. That holds for generated data, but not for a user's files. */
   readonly honestKnown: boolean;
   readonly outages?: readonly Outage[];
-  /** Keeps the derived keys by the bank's name, for further runs with the same seed. */
+  /** Keeps the derived keys by the bank's name, for further simulations with the same seed. */
   readonly keyCache?: Map<string, BankKeys>;
   /** True skips the checks that recompute the result from all records: of inclusion, the result and disclosure. */
   readonly skipsRecomputation?: boolean;
@@ -111,8 +111,8 @@ export interface RunOptions extends DryRunSetup {
   readonly compress?: boolean | undefined;
 }
 
-/** A finished simulated run. */
-export interface Run extends FinishedRun {
+/** A finished simulation. */
+export interface FinishedSimulation extends FinishedDryRun {
   readonly report: Report;
   readonly simulation: SimulatedConsortium;
   readonly timeline: Timeline;
@@ -128,7 +128,7 @@ export function booleanOption(option: string, value: boolean | undefined): boole
 }
 
 /** A consortium that runs epoch by epoch under the invariant checker, and collects the figures for a report. */
-export class ConsortiumRun {
+export class MeasuredConsortium {
   readonly consortium: SimulatedConsortium;
   readonly #startedAt = wallClock();
   readonly #seed: number | Uint8Array;
@@ -141,7 +141,7 @@ export class ConsortiumRun {
   #delivered = 0;
 
   /** @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other */
-  constructor(private readonly options: RunOptions) {
+  constructor(private readonly options: SimulationPlan) {
     const { schema, faults, adversaries, network, suite, outages, onProgress } = options;
     const banks = options.epochs[0]!;
     expectTolerance(banks.length, faults);
@@ -158,7 +158,7 @@ export class ConsortiumRun {
       network,
       suite,
       seed: this.#seed,
-      // The seeded generator is predictable, so an unseeded run must not derive its keys from it.
+      // The seeded generator is predictable, so an unseeded simulation must not derive its keys from it.
       ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
       keyCache: options.keyCache,
       skipsRecomputation: options.skipsRecomputation,
@@ -210,10 +210,10 @@ export class ConsortiumRun {
   }
 
   /** Reports on the epochs so far, and measures naive broadcast on the last one's data. */
-  finish(): Run {
+  finish(): FinishedSimulation {
     const { options, consortium: simulation } = this;
     const last = this.#last!;
-    const run = {
+    const finished = {
       setup: options,
       consortium: simulation.consortium,
       last,
@@ -223,7 +223,7 @@ export class ConsortiumRun {
     };
     const measured =
       options.baseline === false ? null : measureBaseline(options, last, this.#lowerBounds, this.#seed);
-    const plain = dryRunReport(run, [...this.#byEpoch]);
+    const plain = dryRunReport(finished, [...this.#byEpoch]);
     const report: Report = {
       ...plain,
       invariantsChecked: true,
@@ -235,7 +235,7 @@ export class ConsortiumRun {
         ...measured?.perBank[i],
       })),
     };
-    return { ...run, report, simulation, timeline: this.#recorder.timeline };
+    return { ...finished, report, simulation, timeline: this.#recorder.timeline };
   }
 
   /** Returns the honest banks that no outage keeps from an epoch. */
@@ -254,15 +254,15 @@ export class ConsortiumRun {
  * Runs all epochs of the options, or until one does not end.
  * @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other
  */
-export function runConsortium(options: RunOptions): Run {
-  const run = new ConsortiumRun(options);
-  for (const banks of options.epochs) if (!run.runEpoch(banks).complete) break;
-  return run.finish();
+export function runConsortium(options: SimulationPlan): FinishedSimulation {
+  const consortium = new MeasuredConsortium(options);
+  for (const banks of options.epochs) if (!consortium.runEpoch(banks).complete) break;
+  return consortium.finish();
 }
 
 /** Measures naive broadcast of the last epoch's records, and each bank's lower bound. */
 function measureBaseline(
-  options: RunOptions,
+  options: SimulationPlan,
   last: EpochRecord,
   bounds: readonly (number | null)[],
   seed: number | Uint8Array,

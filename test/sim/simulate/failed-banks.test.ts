@@ -7,7 +7,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import type { DatasetsRunOptions } from '../../../src/sim/run/datasets-run.js';
+import type { DatasetsPlanOptions } from '../../../src/sim/simulate/datasets-plan.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
@@ -157,7 +157,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
 });
 
 describeWithExternalData('reconcile', () => {
-  const failure = async (change: Partial<DatasetsRunOptions>): Promise<unknown> => {
+  const failure = async (change: Partial<DatasetsPlanOptions>): Promise<unknown> => {
     try {
       await datasetsOutcome({ schema, datasets: copies, ...change });
     } catch (error) {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { runLocally } from '../../../src/protocol/local/local-run.js';
-import { type LocalRunOptions, setUpReconcile } from '../../../src/protocol/local/options.js';
+import { type DatasetsOptions, setUpReconcile } from '../../../src/protocol/local/options.js';
 import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
+import { runLocally } from '../../../src/protocol/local/run-locally.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { datasetsOutcome, dryRun, runConsortium } from '../../sim/remembered.js';
@@ -35,7 +35,7 @@ function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unkn
   return { ...outcome, report: JSON.parse(figures) };
 }
 
-async function runBoth(options: Partial<LocalRunOptions>) {
+async function runBoth(options: Partial<DatasetsOptions>) {
   const all = { schema, datasets: datasetsOf(4), seed: 1, ...options };
   const local = await dryRun(all);
   const simulated = await datasetsOutcome({ ...all, baseline: false });
@@ -44,7 +44,7 @@ async function runBoth(options: Partial<LocalRunOptions>) {
 }
 
 describe('a local run', () => {
-  it.each<[string, Partial<LocalRunOptions>]>([
+  it.each<[string, Partial<DatasetsOptions>]>([
     ['four banks', {}],
     ['another seed', { seed: 2, statistics: 'open' }],
     ['seven banks', { datasets: datasetsOf(7), seed: 3 }],

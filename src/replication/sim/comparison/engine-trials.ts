@@ -25,14 +25,14 @@ export const UPLINK_BYTES_PER_MS = 12_500;
  * The time at which the workload starts. A leader exists by then, and the cost of electing it is not counted.
  */
 export const BEGIN_MS = 15_000;
-/** A run is abandoned when no client has had a result for this long. */
+/** A trial is abandoned when no client has had a result for this long. */
 const GIVE_UP_MS = 120_000;
 /** The time after the last result for the remaining replicas to execute and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
 const MAX_EVENTS = Number.MAX_SAFE_INTEGER;
 
-/** Callbacks that observe a run. */
-interface EngineRunObserver {
+/** Callbacks that observe a trial. */
+interface TrialObserver {
   readonly onTrace: (event: TraceEvent) => void;
   /** Called when an honest replica commits an entry, during the most recently traced event. */
   readonly onCommit: (replica: number, index: number, payload: Uint8Array) => void;
@@ -43,7 +43,7 @@ class MeasuringChecker extends ReplicationChecker {
   entries = 0;
   bytes = 0;
 
-  constructor(private readonly observer?: EngineRunObserver) {
+  constructor(private readonly observer?: TrialObserver) {
     super();
   }
 
@@ -58,12 +58,12 @@ class MeasuringChecker extends ReplicationChecker {
 }
 
 /**
- * Runs a workload on a consortium's replicas with one engine and its default settings. Each run starts from
+ * Runs a workload on a consortium's replicas with one engine and its default settings. Each trial starts from
  * scratch.
  */
-export class EngineRuns {
+export class EngineTrials {
   readonly #setups: readonly ReplicaSetup[];
-  /** The engine's status when the workload starts, which is the same in every run. */
+  /** The engine's status when the workload starts, which is the same in every trial. */
   readonly #initial: { readonly leader: number; readonly view: number; readonly maxByzantine: number };
 
   constructor(
@@ -88,7 +88,7 @@ export class EngineRuns {
    * Runs the workload under one of {@link FAULTS}. The first batch is sent alone to measure latency, and the
    * rest once it is answered.
    */
-  run(fault: string, observer?: EngineRunObserver): Omit<OperationsRow, 'textbook'> {
+  run(fault: string, observer?: TrialObserver): Omit<OperationsRow, 'textbook'> {
     const { down, cutOffMs, adversary } = FAULTS[fault]!;
     const { leader, view, maxByzantine } = this.#initial;
     const replicas = this.#setups.length;
@@ -224,7 +224,7 @@ function labelOf(bytes: Uint8Array): string {
 function startWorld(
   nodes: readonly SimNode[],
   partitions: readonly Partition[],
-  observer?: EngineRunObserver,
+  observer?: TrialObserver,
 ): World {
   const network = {
     ...networkPreset('synchronous', { banks: nodes.length, latencyMs: LATENCY_MS }),

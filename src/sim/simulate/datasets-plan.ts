@@ -1,9 +1,9 @@
-// Turns the options of a simulation on given datasets into a run.
+// Turns the options of a simulation on given datasets into a plan.
 import { expectKnownOptions, expectSchema, optionError } from '../../data/option-error.js';
 import {
   bankIndexOf,
-  LOCAL_RUN_OPTIONS,
-  type LocalRunOptions,
+  DATASETS_OPTIONS,
+  type DatasetsOptions,
   setUpReconcile,
 } from '../../protocol/local/options.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
@@ -15,12 +15,12 @@ import {
   NETWORK_OPTIONS,
   type NetworkOptions,
   networkOf,
-  type RunOptions,
   runConsortium,
-} from './run.js';
+  type SimulationPlan,
+} from './measured-consortium.js';
 
-/** The options of a run on given datasets. */
-export interface DatasetsRunOptions extends LocalRunOptions, NetworkOptions {
+/** The options of a simulation on given datasets. */
+export interface DatasetsPlanOptions extends DatasetsOptions, NetworkOptions {
   /** The adversary that controls each Byzantine bank, by the bank's name: the name of a built-in one, or your own. */
   readonly adversaries?: Readonly<Record<string, string | Adversary>>;
   /** Selects whether naive broadcast and the lower bound are measured; true by default. If false, the report has null for both. */
@@ -28,12 +28,12 @@ export interface DatasetsRunOptions extends LocalRunOptions, NetworkOptions {
 }
 
 /**
- * Validates the options of a run on given datasets.
+ * Validates the options of a simulation on given datasets.
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
-export async function planDatasetsRun(options: DatasetsRunOptions): Promise<RunOptions> {
+export async function planOnDatasets(options: DatasetsPlanOptions): Promise<SimulationPlan> {
   expectKnownOptions(options, {
-    ...LOCAL_RUN_OPTIONS,
+    ...DATASETS_OPTIONS,
     ...NETWORK_OPTIONS,
     adversaries: true,
     baseline: 'internal',
@@ -68,7 +68,7 @@ export async function planDatasetsRun(options: DatasetsRunOptions): Promise<RunO
 }
 
 /** Simulates one epoch on given datasets, and returns all that the files of `concordat reconcile` need. */
-export async function datasetsOutcome(options: DatasetsRunOptions): Promise<ReconcileOutcome> {
-  const run = runConsortium(await planDatasetsRun(options));
-  return dryRunOutcome(run, run.report, run.timeline);
+export async function datasetsOutcome(options: DatasetsPlanOptions): Promise<ReconcileOutcome> {
+  const finished = runConsortium(await planOnDatasets(options));
+  return dryRunOutcome(finished, finished.report, finished.timeline);
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { reconcile } from '../../../src/reconcile.js';
-import { simulationReport } from '../../../src/sim/run/generated-run.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -12,7 +12,7 @@ import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { accuracyOf } from '../metrics/measure.js';
 import { describeNetwork } from '../network/presets.js';
-import type { RunOptions } from './run.js';
+import type { SimulationPlan } from './measured-consortium.js';
 
 /**
  * Runs only naive broadcast, and reports it in the same form as the protocol. It certifies nothing, so the
@@ -20,7 +20,7 @@ import type { RunOptions } from './run.js';
  * else is silent.
  * @throws `OPTION_INVALID` for proofs or the private profile
  */
-export function naiveReport(options: RunOptions): SimulationReport {
+export function naiveReport(options: SimulationPlan): SimulationReport {
   if (options.prover) optionError('proofs', 'cannot go with naive broadcast');
   if (options.oprfLimits)
     optionError('profile', 'cannot be private in naive broadcast, which sends every record to all');
