@@ -18,10 +18,11 @@ import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
+import { StateFile } from '../host/storage/state-file.js';
 import { inspectNode } from '../node/jobs/inspect.js';
 import { expectCanSucceed, genesisConfiguration, kindOf } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
-import { readProgress } from '../node/reconciliation/result-writer.js';
+import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
 import {
   address,
   CheckedFile,
@@ -242,7 +243,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const { roles, ceremony } = terms;
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
-  await kindOf(schema).expectNodeTerms?.(terms, ids.length, file);
+  kindOf(schema).expectNodeTerms?.(terms, file);
   const machine = terms.replication?.machine && beside(terms.replication.machine);
   if (machine) {
     loadSqlite();
@@ -655,9 +656,11 @@ async function awaitSwitch(
   );
   const condition = kindOf(consortium.manifest.schema).succession.describeSwitch(epoch);
   warn(`waiting for the node to switch to the new manifest, which it does when ${condition}`);
+  // The file stays open until the command ends, because the optional SQLite package is slow to release closed ones.
+  const state = new StateFile(directory);
   for (; ; await sleep(POLL_MS)) {
     // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.
-    const isSealed = readProgress(directory).published > epoch;
+    const isSealed = progressIn(state).published > epoch;
     const inForce = latestConfiguration(consortium, successors, suite, epoch);
     if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
     if (inForce === consortium && !isSealed) continue;

@@ -89,7 +89,7 @@ export const BOUNDS: readonly Bound[] = [
   {
     resource: 'Runs',
     bound: "Only runs that the bank's own host names, and the records of two of them in memory.",
-    code: { 'src/protocol/runs.ts': ['RunSelector'], 'src/node/storage/run-files.ts': ['RunFiles'] },
+    code: { 'src/protocol/runs.ts': ['RunSelector'], 'src/node/storage/run-store.ts': ['RunStore'] },
   },
   {
     resource: 'Timeouts',

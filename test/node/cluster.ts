@@ -1,7 +1,6 @@
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import type { Clock } from '../../src/host/clock.js';
-import type { FileSystem } from '../../src/host/storage/file-system.js';
 import type { ProcessIdentity } from '../../src/host/storage/processes.js';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
@@ -34,7 +33,7 @@ export class Cluster {
 
   constructor(
     readonly fixture: Fixture,
-    private readonly disk: (bank: number) => { fileSystem?: FileSystem; directory: string },
+    private readonly disk: (bank: number) => Pick<NodeOptions, 'fileSystem' | 'directory' | 'runs'>,
   ) {
     this.nodes = fixture.secrets.map(() => null);
     this.outputs = fixture.secrets.map(() => []);

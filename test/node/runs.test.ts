@@ -1,14 +1,16 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
 import { claimsOf } from '../../src/data/base/claims.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
-import { RunFiles } from '../../src/node/storage/run-files.js';
+import { StateFile } from '../../src/host/storage/state-file.js';
+import { RunStore } from '../../src/node/storage/run-store.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { sealJson } from '../../src/report/text/seal.js';
+import { Folder } from '../cli/folder.js';
 import { Disk } from '../host/storage/disk.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, DELTA, sampleDataset } from '../protocol/fixtures/network.js';
@@ -30,15 +32,34 @@ const endOf = (call: Promise<SealedOutput>): Promise<unknown> =>
     (error) => (isConcordatError(error) ? error.code : error),
   );
 
+function newState(): StateFile {
+  const folder = new Folder();
+  const state = new StateFile(folder.path);
+  onTestFinished(() => {
+    state.close();
+    folder.remove();
+  });
+  return state;
+}
+
+const claimsIn = (state: StateFile) => state.names().filter((name) => name.startsWith('claims/'));
+
 async function opened() {
+  const states = ALL.map(newState);
+  const stores = states.map((state) => new RunStore(state, fixture.manifest));
   const disks = ALL.map(() => new Disk());
   const cluster = await new Cluster(fixture, (bank) => ({
     directory: '/bank',
     fileSystem: disks[bank]!,
+    runs: stores[bank]!,
   })).openAll();
-  const start = (run: number, banks = ALL) =>
-    Promise.all(banks.map((bank) => endOf(cluster.nodes[bank]!.reconcile(exportOf(run), { epoch: 0, run }))));
-  const runFiles = (bank: number) => disks[bank]!.names().filter((name) => name.includes('run-'));
+  const startAt = (bank: number, run: number) => {
+    const node = cluster.nodes[bank]!;
+    const claims = claimsOf(node.bases.empty, exportOf(run));
+    stores[bank]!.store({ epoch: 0, run }, claims, node.neededRuns(0));
+    return endOf(node.reconcile(claims, { epoch: 0, run }));
+  };
+  const start = (run: number, banks = ALL) => Promise.all(banks.map((bank) => startAt(bank, run)));
   const untilSealed = () => cluster.run(() => ALL.every((bank) => cluster.output(bank, 'sealed').length > 0));
   /** Locks a value of run 1, and kills all banks before any has decided it. */
   const lockAndKill = async () => {
@@ -49,20 +70,19 @@ async function opened() {
     for (const bank of ALL) cluster.kill(bank);
     cluster.tamper = (packet) => packet;
   };
-  return { cluster, disks, start, runFiles, untilSealed, lockAndKill };
+  return { cluster, states, start, untilSealed, lockAndKill };
 }
 
 describe('a node that is moved to a later run', () => {
   it('seals the later records, says so in the seal, and stores few runs until then', async () => {
-    const { cluster, start, runFiles, untilSealed } = await opened();
+    const { cluster, states, start, untilSealed } = await opened();
     const replaced = [];
     for (let run = 1; run < 7; run++) {
       replaced.push(start(run, [0, 1]));
       await cluster.run(undefined, 20 * DELTA);
     }
-    expect(runFiles(0).length).toBeLessThanOrEqual(3);
+    expect(claimsIn(states[0]!).length).toBeLessThanOrEqual(3);
     expect(await start(6, [0])).toEqual(['NODE_BUSY']);
-    expect(await start(-1, [0])).toEqual(['NODE_RUN_INVALID']);
     const last = start(7);
     await untilSealed();
     expect(await last).toEqual(ALL.map(() => [7, 7n]));
@@ -77,8 +97,8 @@ describe('a node that is moved to a later run', () => {
       { run: 7 },
     ]);
     expect(() => readSeal({ ...document, run: 8 }, manifest)).toThrow(/"run"/);
+    expect(cluster.nodes[0]!.neededRuns(0)).toBeNull();
     await cluster.close();
-    expect(ALL.flatMap(runFiles)).toEqual([]);
   });
 
   it('finishes a locked value of an earlier run after a restart, from its own files', async () => {
@@ -91,9 +111,14 @@ describe('a node that is moved to a later run', () => {
   });
 
   it('reports damaged records of that run, and takes the seal without a result', async () => {
-    const { cluster, disks, start, untilSealed, lockAndKill } = await opened();
+    const { cluster, states, start, untilSealed, lockAndKill } = await opened();
     await lockAndKill();
-    disks[0]!.put('/bank/run-0', disks[0]!.content('/bank/run-0').slice(0, -40));
+    const state = states[0]!;
+    for (const name of claimsIn(state))
+      state.setPieces(
+        name,
+        [...state.pieces(name)].map((piece) => piece.slice(0, 100)),
+      );
     for (const bank of ALL) await cluster.open(bank);
     const ends = start(2);
     await untilSealed();
@@ -106,33 +131,47 @@ describe('a node that is moved to a later run', () => {
   });
 });
 
-describe('the files of runs', () => {
+describe('the stored runs', () => {
   const contents = (dataset: Dataset | null) =>
     dataset?.entries.map(({ digest, oprfElements }) => [digest, oprfElements]);
 
   it('return a dataset of several segments', async () => {
-    const disk = new Disk();
+    const state = newState();
+    const runs = new RunStore(state, fixture.manifest);
     const dataset = sampleDataset({}, 50_000);
     const bases = memoryBases(fixture.manifest);
-    await (await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0')).store(
-      3,
-      5,
-      claimsOf(bases.empty, dataset),
-      [],
-    );
-    const files = await RunFiles.open(disk, '/bank', fixture.manifest, 'bank-0');
-    expect(disk.content('/bank/run-0').length).toBeGreaterThan(2 ** 20);
-    expect((await files.load(3, 5, bases))?.records.size).toBe(dataset.size);
-    expect(await files.load(4, 5, bases)).toBeNull();
+    runs.store({ epoch: 3, run: 5 }, claimsOf(bases.empty, dataset), []);
+    state.close();
+    expect([...state.pieces(claimsIn(state)[0]!)].length).toBeGreaterThan(2);
+    expect(runs.load(runs.latest!, bases)?.records.size).toBe(dataset.size);
+    expect(runs.load({ epoch: 4, run: 5 }, bases)).toBeNull();
+  });
+
+  it('are removed unless they are needed, or may be', () => {
+    const state = newState();
+    const claims = claimsOf(memoryBases(fixture.manifest).empty, exportOf(1));
+    const countAfter = (epoch: number, run: number, needed: number[] | null) => {
+      new RunStore(state, fixture.manifest).store({ epoch, run }, claims, needed);
+      return claimsIn(state).length;
+    };
+    expect(countAfter(0, 1, [])).toBe(1);
+    expect(countAfter(0, 10, null)).toBe(2);
+    expect(countAfter(0, 20, [1])).toBe(2);
+    expect(countAfter(1, 30, [1])).toBe(1);
   });
 
   it('return the OPRF outputs with the records under the private profile', async () => {
     const { datasetsOf, under } = await createPrivateConsortium();
     const { manifest, withOutputs } = under(5n);
     const dataset = withOutputs(datasetsOf(['1111', '2222', '3333'])[0]!);
-    const files = await RunFiles.open(new Disk(), '/bank', manifest, manifest.banks[0]!.id);
+    const runs = new RunStore(newState(), manifest);
     const bases = memoryBases(manifest);
-    await files.store(0, 1, claimsOf(bases.empty, dataset), []);
-    expect(contents((await files.load(0, 1, bases))!.records)).toEqual(contents(dataset));
+    const run = { epoch: 0, run: 1 };
+    runs.storeEvaluated(run, claimsOf(bases.empty, dataset), false);
+    // Claims to which the bank has committed are not replaced.
+    runs.storeEvaluated(run, claimsOf(bases.empty, withOutputs(datasetsOf(['4444'])[0]!)), true);
+    expect(contents(runs.load(run, bases, manifest.oprf!.commitments[0])!.records)).toEqual(
+      contents(dataset),
+    );
   });
 });

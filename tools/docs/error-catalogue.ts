@@ -161,10 +161,6 @@ const BANK: Area = {
     NODE_EPOCH_SKIPPED:
       'Continue at `next`, and ask another bank to run `concordat export` for the missing epochs.',
     NODE_RUN_REPLACED: 'Take the result from the later call.',
-    NODE_RUN_INVALID: 'Pass a whole number from 0 as `run`.',
-    NODE_WAIT_INVALID: 'Pass a number from 0 to 2^31 − 1 as `timeoutMs`, or leave it out.',
-    NODE_WAIT_OVER:
-      'Wait again, or for longer. If no epoch ends, check that a quorum of banks is running and linked.',
     NODE_RECONCILE_FAILED:
       'Correct [the function](../guides/custom-rules.md), whose exception is `error.cause`, and restart.',
     NODE_LISTENER_FAILED: 'Correct the listener, whose exception is `error.cause`, and open the node again.',

@@ -15,15 +15,15 @@ const FORMAT_VERSION = 1;
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
 /** The kinds of file. A kind is stored as its index, so new ones go at the end. */
-const KINDS = ['log', 'history', 'counts', 'witnesses', 'decisions', 'run', 'matching'] as const;
+const KINDS = ['log', 'history', 'counts', 'witnesses', 'decisions', 'matching'] as const;
 
 /** The owner and purpose of a file, stored in its header. A file with another identity is refused. */
 export interface LogIdentity {
   /**
    * The file's purpose. `log` is the write-ahead log, and `history` holds the seals.
    * `counts` holds the OPRF evaluations that the bank has granted, and `witnesses`
-   * the OPRF elements that it has obtained. `decisions` holds its votes and the certificates. `run` holds
-   * the records of one run, and `matching` those of bilateral matching.
+   * the OPRF elements that it has obtained. `decisions` holds its votes and the certificates. `matching` holds
+   * the records of bilateral matching.
    */
   readonly kind: (typeof KINDS)[number];
   /** The consortium's 32-byte id. */

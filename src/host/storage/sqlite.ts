@@ -1,5 +1,5 @@
 /**
- * The SQLite binding that the store of bases and the store of a replica share, and the meaning of its errors.
+ * The SQLite binding that a node's stores share, and the meaning of its errors.
  */
 
 import { createRequire } from 'node:module';
@@ -23,7 +23,7 @@ type Parameter = number | string | Uint8Array;
 /** A prepared query. By convention, it names its main column `value`. */
 export interface PreparedQuery {
   get(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown } | undefined;
-  all(...values: Parameter[]): { readonly value: unknown }[];
+  all(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown }[];
   run(...values: Parameter[]): unknown;
 }
 
@@ -82,7 +82,7 @@ export function inTransaction<T>(database: Database, write: () => T): T {
 }
 
 /** Returns the primary result code of an error of SQLite, and 0 for any other error. */
-const resultCodeOf = (error: unknown): number =>
+export const resultCodeOf = (error: unknown): number =>
   ((error as { errcode?: number } | null)?.errcode ?? 0) & 0xff;
 
 /** Returns whether an error says that another connection has locked the file. */

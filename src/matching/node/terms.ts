@@ -74,11 +74,10 @@ export const MATCHING_RULES: ConsortiumRules = {
   takesPartitions: false,
   needsRecords: () => true,
   expectSettings: expectMatchingSettings,
-  async expectNodeTerms({ replication }, banks, file) {
+  expectNodeTerms({ replication }, file) {
     if (replication?.machine)
       usageError(`${file}: leave out "replication.machine": matching runs its own state machine`);
-    const { needsLog } = await import('../core/period/machine.js');
-    if (needsLog({ size: banks })) loadSqlite();
+    loadSqlite();
   },
   async createState(directory, manifest, bank) {
     const { needsLog } = await import('../core/period/machine.js');

@@ -15,21 +15,10 @@ export type NodeError =
   | { readonly code: 'NODE_EPOCH_OTHER'; readonly epoch: number; readonly next: number }
   /** An epoch is already in progress, and the call does not move it to a later run. */
   | { readonly code: 'NODE_BUSY'; readonly epoch: number }
-  /** The wait was aborted or timed out. If the epoch had already started (`began`), it continues. */
-  | {
-      readonly code: 'NODE_WAIT_OVER';
-      readonly epoch: number;
-      readonly by: 'aborted' | 'timeout';
-      readonly began: boolean;
-    }
   /** The other banks have already pruned the epoch. The node continues at `next`. */
   | { readonly code: 'NODE_EPOCH_SKIPPED'; readonly epoch: number; readonly next: number }
   /** A call of `reconcile` for the later run `run` has replaced this one. The epoch continues. */
   | { readonly code: 'NODE_RUN_REPLACED'; readonly epoch: number; readonly run: number }
-  /** `run` is not a non-negative integer. */
-  | { readonly code: 'NODE_RUN_INVALID'; readonly run: unknown }
-  /** `timeoutMs` is not a valid duration. */
-  | { readonly code: 'NODE_WAIT_INVALID'; readonly timeoutMs: unknown }
   /** The `reconcile` function threw while computing a result. The node keeps serving the other banks. */
   | { readonly code: 'NODE_RECONCILE_FAILED'; readonly epoch: number }
   /** The `onOutput` listener threw. The node has stopped, because outputs may have been lost. */

@@ -8,6 +8,7 @@ import type { Clock } from '../../host/clock.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
+import type { RunStore } from '../storage/run-store.js';
 import type { StoreOptions } from '../storage/store.js';
 import { nodeError } from './node-error.js';
 
@@ -17,6 +18,8 @@ export interface NodeOptions extends StoreOptions {
   readonly secrets: BankSecrets;
   /** Authenticated links to the other banks. */
   readonly transport: Transport;
+  /** The claims of the epoch's runs. A caller that names runs to `Node.reconcile` stores them here first. */
+  readonly runs?: RunStore;
   /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
   /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */

@@ -28,13 +28,13 @@ import { randomBytes } from '../../system/random.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
 import { asClaims } from '../storage/claims-segments.js';
+import type { EpochRun } from '../storage/run-store.js';
 import { BankStore, openBankBases } from '../storage/store.js';
 import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
 import { nodeError, skippedError } from './node-error.js';
 import { emitOutput, type NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
 import { expectProver, ProofRunner } from './proof-runner.js';
-import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './wait.js';
 
 export type { NodeOptions };
 
@@ -225,21 +225,21 @@ export class Node {
    * bank is behind; otherwise compare its `root` with `seal.root` before you use it. A result may be
    * delivered again after a crash.
    *
-   * `signal` and `timeoutMs` end the wait with `NODE_WAIT_OVER`. An epoch that has not started is cancelled.
-   * One that has started continues, because the other banks rely on what this bank has signed. Its seal then
-   * arrives as the output `sealed`, and the node is busy until then. After a seal, keep the node open for
-   * `lingerMs` to serve the other banks.
+   * After a seal, keep the node open for `lingerMs` to serve the other banks.
    *
+   * A quorum must name the same run, which is 0 by default. A call with a later run and new records moves the epoch to
+   * that run, from the next view on if the current one has begun. The earlier call, which must have named a run too,
+   * then rejects with `NODE_RUN_REPLACED`. The seal may still name an earlier run, if its value may have been decided.
+   *
+   * @param target the epoch and the run that the records are meant for
    * @throws {@link NodeError}; `WAL_CONFLICT` if this bank leads and the records differ from those before the
    * restart (a bank that does not lead is left out of the inputs instead); or the error that stopped the node
    */
-  async reconcile(records: Dataset | Claims, wait: WaitOptions = {}): Promise<SealedOutput> {
-    expectWait(wait);
+  async reconcile(records: Dataset | Claims, target: Partial<EpochRun> = {}): Promise<SealedOutput> {
     if (this.#failure) throw this.#failure;
-    if (this.#isBusyFor(wait))
+    if (this.#isBusyFor(target))
       throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is in progress');
-    if (wait.signal?.aborted) throw this.#waitOver('aborted', false);
-    const { run, epoch: expectedEpoch } = wait;
+    const { run, epoch: expectedEpoch } = target;
     const claims = asClaims(records, this.bases);
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
       this.#calls.push({ resolve, reject, claims, run, expectedEpoch, epoch: null });
@@ -247,11 +247,20 @@ export class Node {
     const call = this.#calls.at(-1)!;
     this.#replace((earlier) => earlier.epoch === null, call);
     void this.#prepare(call);
-    return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(call, by));
+    return sealed;
+  }
+
+  /**
+   * Returns the runs of an epoch whose claims the bank may still ask for. Returns null if that is unknown, because the
+   * bank has left the epoch in a step that may not be durable yet.
+   */
+  neededRuns(epoch: number): number[] | null {
+    if (epoch !== this.next.epoch) return null;
+    return [...this.core.neededRuns, ...this.#calls.flatMap(({ run }) => run ?? [])];
   }
 
   /** Whether `reconcile` refuses these options, because they do not move the pending epoch. */
-  #isBusyFor({ epoch, run = 0 }: WaitOptions): boolean {
+  #isBusyFor({ epoch, run = 0 }: Partial<EpochRun>): boolean {
     const last = this.#calls.at(-1);
     if (!last) return false;
     const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
@@ -289,18 +298,6 @@ export class Node {
   #cancel(call: PendingEpoch): void {
     this.#calls = this.#calls.filter((other) => other !== call);
     if (this.#ready === call) this.#ready = null;
-  }
-
-  /** Handles the end of the caller's wait: cancels the call unless it has started, and returns the error. */
-  #abandon(call: PendingEpoch, by: WaitEnd): unknown {
-    if (this.#calls.at(-1) === call) this.#oprf?.abandon();
-    if (call.epoch === null) this.#cancel(call);
-    return this.#waitOver(by, call.epoch !== null);
-  }
-
-  #waitOver(by: WaitEnd, began: boolean): unknown {
-    const text = began ? 'the epoch continues' : 'the epoch had not started, and is cancelled';
-    return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `stopped waiting: ${text}`);
   }
 
   /**
@@ -421,12 +418,12 @@ export class Node {
   }
 
   /**
-   * Stores a call's records for the next batch to start with. It is part of a write, because a step between
-   * storing and starting could change the epoch, or the runs that the bank still needs.
+   * Completes a call's records for the next batch to start with. It is part of a write, because a step between
+   * storing their OPRF elements and starting could change the epoch.
    */
   async #storeCall(call: PendingEpoch): Promise<void> {
     const claims = this.#oprf ? await this.#oprf.withOutputs(call.claims) : call.claims;
-    await this.#storeRun(call, claims);
+    if (this.#oprf) this.#storeEvaluated(call, claims);
     this.#stored = { call, claims };
     this.#host.add({ type: 'wake' });
   }
@@ -443,16 +440,16 @@ export class Node {
     return (this.#started?.epoch ?? Infinity) < this.core.next.epoch;
   }
 
-  /** Stores the records of a call that names a run, unless the bank has already committed to stored ones. */
-  async #storeRun({ run, expectedEpoch }: PendingEpoch, claims: Claims): Promise<void> {
-    const { next, committedRuns, neededRuns } = this.core;
-    if (run === undefined || this.#isSealPending || (expectedEpoch ?? next.epoch) !== next.epoch) return;
-    if (committedRuns.includes(run) && this.store.runs.has(next.epoch, run)) return;
-    await this.store.runs.store(next.epoch, run, claims, neededRuns);
+  /** Stores the OPRF elements of a call that names a run of the current epoch. */
+  #storeEvaluated({ run, expectedEpoch }: PendingEpoch, claims: Claims): void {
+    const { epoch } = this.next;
+    if (run === undefined || this.#isSealPending || (expectedEpoch ?? epoch) !== epoch) return;
+    this.options.runs?.storeEvaluated({ epoch, run }, claims, this.core.committedRuns.includes(run));
   }
 
   async #loadRun(epoch: number, run: number): Promise<Input> {
-    const claims = await this.store.runs.load(epoch, run, this.bases);
+    const { runs, manifest } = this.options;
+    const claims = runs?.load({ epoch, run }, this.bases, manifest.oprf?.commitments[0]);
     if (!claims)
       emitOutput(this.options, { type: 'refused', from: this.core.index, code: 'NODE_RECORDS_LOST' });
     return { type: 'stored-records', epoch, run, ...(claims ? inputOf(claims) : { dataset: null }) };
@@ -466,9 +463,10 @@ export class Node {
     this.#ready = null;
     if (this.#isSealPending) return [];
     try {
-      const { expectedEpoch, run } = call;
-      expectEpoch(expectedEpoch, this.core.next.epoch);
-      const { epoch } = this.core.next;
+      const next = this.next.epoch;
+      const { expectedEpoch: epoch = next, run } = call;
+      if (epoch !== next)
+        throw nodeError({ code: 'NODE_EPOCH_OTHER', epoch, next }, `the next epoch is ${next}, not ${epoch}`);
       const steps = [this.core.step({ type: 'start', ...inputOf(claims), run })];
       call.epoch = epoch;
       this.#replace(() => true, call);

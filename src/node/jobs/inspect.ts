@@ -8,6 +8,7 @@ import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reco
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectKeystore, type KeystoreTerminal } from '../../host/keys/keystore.js';
+import { loadSqlite } from '../../host/storage/sqlite.js';
 import { existsSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
@@ -173,6 +174,7 @@ async function checkPaths(checked: CheckedConfig, source: ConfigSource): Promise
       if (member === 'directory') readProgress(path);
     });
   }
+  if (isUsable(checked, 'directory')) await checked.check('directory', loadSqlite);
   if (valid.results && valid.results === valid.directory)
     checked.report('results', 'must be another folder than directory');
   const { http } = valid;

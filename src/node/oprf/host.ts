@@ -183,14 +183,6 @@ export class OprfHost implements NodeOprf {
     });
   }
 
-  /**
-   * Notes that no epoch waits for `prepare` any more. Its request continues until another dataset supersedes
-   * it.
-   */
-  abandon(): void {
-    this.#preparation = null;
-  }
-
   /** Returns the claims with their OPRF outputs, for the next epoch. `prepare` must have finished. */
   withOutputs(claims: Claims): Promise<Claims> {
     return this.#client.withFile((file) => file.withOutputs(claims));

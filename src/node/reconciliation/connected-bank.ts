@@ -5,12 +5,12 @@
 import { join } from 'node:path';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { withStateFile } from '../../host/storage/state-file.js';
 import { decodeFrame, encodeFrame } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { PeerTransport } from '../../host/transport/types.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { Node } from '../epochs/node.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
@@ -20,9 +20,9 @@ import type { NodeSetup, OpenJobOptions } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { openForwarding } from '../service/reconfiguration.js';
+import { RunStore } from '../storage/run-store.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
-import { RecordsFile } from './records-file.js';
-import { readProgress } from './result-writer.js';
+import { progressIn } from './result-writer.js';
 import { RootSignatureCollector } from './root-signature-collector.js';
 import type { Session } from './session.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
@@ -65,27 +65,31 @@ export async function openConnectedBank(
     onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
     onFailure: (error) => dependencies.log.alert('error', 'result root not signed', errorFields(error)),
   });
-  const common = {
+  const store = {
     manifest,
-    transport,
-    onOutput: (event: Output) => session.onOutput(event),
-    onFailure: dependencies.fail,
+    bank,
+    directory: storeFolder(config.directory, chain.epoch),
+    chain,
+    log,
+    keepEpochs,
   };
-  const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
-  await advancePastPublished({ ...store, manifest }, dependencies.results.progress.published, setup.suite);
+  await advancePastPublished(store, dependencies.results.progress.published, setup.suite);
   const onOprf = (event: OprfEvent): void =>
     event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
   const oprf = manifest.oprf
     ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
     : undefined;
   const node = await Node.open({
-    ...common,
     ...store,
     ...setup.proving,
     ...(setup.reconcile && { reconcile: setup.reconcile }),
     suite: setup.suite,
     secrets,
     oprf,
+    transport,
+    runs: session.runs,
+    onOutput: (event) => session.onOutput(event),
+    onFailure: dependencies.fail,
   }).finally(() => oprf?.share?.fill(0));
   if (node.droppedBytes > 0)
     dependencies.log.alert('warn', 'incomplete record dropped', {
@@ -113,21 +117,11 @@ export async function openConnectedBank(
     await ending;
   };
   return {
+    node,
     collector,
-    oprf: node.oprf,
     stopForwarding,
     linked,
     announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
-    status: () => node,
-    bases: node.bases,
-    baseOf: (epoch) => (node.next.epoch === epoch ? node.base : null),
-    pruneBases: (before) => node.pruneBases(before),
-    reconcile: (records, options) => node.reconcile(records, options),
-    signReconfiguration: (successor, epoch) => node.signReconfiguration(successor, epoch),
-    withdraw: (epoch, run) => node.withdraw(epoch, run),
-    catchUp: () => node.catchUp(),
-    history,
-    close: () => node.close().finally(stopForwarding),
   };
 }
 
@@ -152,12 +146,14 @@ async function oprfOptionsOf(
 }
 
 /**
- * Returns whether the bank has joined an epoch under this configuration, judging by `progress.json` and
- * `records` in its state folder.
+ * Returns whether the bank has joined an epoch under this configuration, judging by its state file.
  * @throws `INPUT_UNREADABLE`
  */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
-  return readProgress(directory).published > chain.epoch || new RecordsFile(directory, manifest).exists;
+  return withStateFile(
+    directory,
+    (state) => progressIn(state).published > chain.epoch || new RunStore(state, manifest).latest !== null,
+  );
 }
 
 /**

@@ -7,6 +7,7 @@
 
 import { join } from 'node:path';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
+import { StateFile } from '../../host/storage/state-file.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
 import { statSync } from '../../system/files.js';
@@ -45,6 +46,7 @@ export class ReconciliationJob implements MainJob {
   readonly panel: MainPanel;
   readonly schedule: Schedule;
   readonly #results: ResultWriter;
+  readonly #state: StateFile;
   #config: NodeConfig;
   /** The latest session, which is kept after its end for the status. */
   #session: Session | null = null;
@@ -56,6 +58,7 @@ export class ReconciliationJob implements MainJob {
   constructor(private readonly context: JobContext) {
     const { config } = context.setup;
     this.#config = config;
+    this.#state = new StateFile(config.directory);
     this.#results = new ResultWriter({ ...config, keepResults: config.keepResults ?? KEEP_RESULTS });
     this.schedule = context.cut
       ? new CutSchedule(context.cut)
@@ -122,7 +125,7 @@ export class ReconciliationJob implements MainJob {
   async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
     if (!this.#bank) throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
     this.context.log.write('info', 'transcript requested');
-    return expectOprf(this.#bank.oprf).transcript(keyDigest);
+    return expectOprf(this.#bank.node.oprf).transcript(keyDigest);
   }
 
   expectedLog(consortium: ConsortiumConfiguration): Promise<LogState> {
@@ -133,7 +136,7 @@ export class ReconciliationJob implements MainJob {
     const { setup } = this.context;
     const { consortium, service } = options;
     const { config } = service;
-    const dependencies = { ...service, results: this.#results, schedule: this.schedule };
+    const dependencies = { ...service, state: this.#state, results: this.#results, schedule: this.schedule };
     const session = new Session(consortium, dependencies, setup.suite);
     this.#config = config;
     this.#session = session;
@@ -144,7 +147,7 @@ export class ReconciliationJob implements MainJob {
   }
 
   async resume(): Promise<void> {
-    await this.#session!.resume(this.#bank!);
+    await this.#session!.resume(this.#bank!.node);
     this.#results.save();
   }
 
@@ -176,7 +179,9 @@ export class ReconciliationJob implements MainJob {
     const { consortium, base } = this.#session!;
     this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
     const firstEpochs = configurationsUpTo(consortium).map(({ chain }) => chain.epoch);
-    this.#results.pruneBases(firstEpochs, base?.summary.root ?? null, this.#bank!.pruneBases);
+    this.#results.pruneBases(firstEpochs, base?.summary.root ?? null, (root) =>
+      this.#bank!.node.pruneBases(root),
+    );
   }
 
   hasReached({ once, until = Number.POSITIVE_INFINITY }: StopCondition): boolean {
@@ -212,6 +217,7 @@ export class ReconciliationJob implements MainJob {
   async close(): Promise<void> {
     const bank = this.#bank;
     this.#bank = null;
-    await Promise.all([this.#session?.reader.close(), bank?.close()]);
+    const closing = bank?.node.close().finally(bank.stopForwarding);
+    await Promise.all([this.#session?.reader.close(), closing]).finally(() => this.#state.close());
   }
 }

@@ -3,11 +3,13 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
+import { struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { ell2 } from '../../crypto/hashes/vrf.js';
 import type { Break } from '../../data/outcome/outcome.js';
 import { storedChanges } from '../../data/outcome/result.js';
 import { removeBaseStore } from '../../host/storage/base-store.js';
+import { type StateFile, withStateFile } from '../../host/storage/state-file.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
@@ -20,7 +22,6 @@ import {
   type FileContent,
   type OutputFiles,
   replaceDirectory,
-  replaceFile,
   temporaryBeside,
 } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
@@ -94,7 +95,7 @@ interface NodeResult {
 
 type PendingResult = NodeResult & { readonly info: EpochInfo | null };
 
-/** The contents of `progress.json`. Nothing that the bank signs depends on them. */
+/** A node's position, as its state file records it. Nothing that the bank signs depends on it. */
 export interface NodeProgress {
   /** The first epoch whose results have not been written. */
   published: number;
@@ -104,29 +105,17 @@ export interface NodeProgress {
   since: number;
 }
 
+const progressCodec = struct<NodeProgress>({ published: u53, served: u53, since: u53 });
+
 /**
- * Reads `progress.json`, or returns the initial progress if it is missing.
+ * Returns the stored progress, or else the initial one.
  * @throws `INPUT_UNREADABLE`
  */
-export function readProgress(directory: string): NodeProgress {
-  const file = join(directory, 'progress.json');
-  if (!existsSync(file)) return { published: 0, served: 0, since: wallTime() };
-  const { published, served, since } = (parseOrNull(readInput(file)) ?? {}) as NodeProgress;
-  if (![published, served, since].every((each) => Number.isSafeInteger(each) && each >= 0))
-    inputError(
-      file,
-      'it is truncated or damaged; remove it, and the node recovers its position from its log',
-    );
-  return { published, served, since };
-}
+export const progressIn = (state: StateFile): NodeProgress =>
+  state.get('progress', progressCodec) ?? { published: 0, served: 0, since: wallTime() };
 
-function parseOrNull(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString());
-  } catch {
-    return null;
-  }
-}
+/** Like {@link progressIn}, for a state folder. */
+export const readProgress = (directory: string): NodeProgress => withStateFile(directory, progressIn);
 
 /**
  * Writes sealed epochs to their folders, in order. A folder appears atomically by one rename, and never
@@ -167,7 +156,7 @@ export class ResultWriter {
       (each) => existsSync(each) && statSync(each).isDirectory(),
     ))
       for (const name of readdirSync(folder))
-        if (/^(\d+(\.\w+\.json|\.jsonl)?|records|barrier|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
+        if (/^(\d+(\.\w+\.json|\.jsonl)?|node\.sqlite)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
     this.#isSwept = true;
   }
@@ -363,11 +352,11 @@ export class ResultWriter {
   }
 
   /**
-   * Writes `progress.json` durably.
+   * Stores the progress durably.
    * @throws `OUTPUT_FAILED`
    */
   save(): void {
-    replaceFile(join(this.config.directory, 'progress.json'), jsonText(this.progress));
+    withStateFile(this.config.directory, (state) => state.set('progress', progressCodec, this.progress));
   }
 }
 

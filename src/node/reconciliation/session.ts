@@ -1,10 +1,9 @@
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { statementDigest } from '../../consortium/signing/statement.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
@@ -14,19 +13,17 @@ import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
+import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { existsSync, readFileSync } from '../../system/files.js';
-import { replaceFile } from '../../system/output.js';
 import { monotonicTime, wallTime } from '../../system/time.js';
-import { lingerMs } from '../epochs/wait.js';
+import type { Node } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields } from '../service/logger.js';
 import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from '../service/reconfiguration.js';
 import { TICK_MS } from '../service/schedule.js';
+import { type EpochRun, RunStore } from '../storage/run-store.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
-import { type EpochRun, RecordsFile, throwDamagedState } from './records-file.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
 import { describeStall } from './stall-text.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
@@ -58,21 +55,23 @@ const now = (): Instant => ({ elapsed: monotonicTime(), wall: wallTime() });
 
 /**
  * Hosts the start barrier under one manifest, for as long as the bank's store and links are open. The barrier
- * takes all decisions; the session reads and writes the files, calls the bank, and reports to the operator.
+ * takes all decisions; the session reads and writes its state, calls the bank, and reports to the operator.
  */
 export class Session {
   readonly barrier: StartBarrier;
   /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
   readonly reader: RecordReader;
+  readonly runs: RunStore;
   proposal: Proposal | null = null;
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
   /** The records that were last read. */
   #read: (RunRecords & { readonly isCurrent: () => boolean }) | null = null;
-  readonly #recordsFile: RecordsFile;
-  /** The claims in that file, or null if an earlier process wrote it. */
+  /** The name of the barrier's entry in the state file. */
+  readonly #barrierName: string;
+  /** The claims that were stored last, or null if an earlier process stored them. */
   #stored: RunRecords | null = null;
   /** The base of the current epoch, or null until the bank has it. */
   #base: Base | null = null;
@@ -91,19 +90,21 @@ export class Session {
   #abstains = false;
   #statusEpoch = -1;
 
-  /** @throws `INPUT_UNREADABLE` if a file in the state folder is damaged */
+  /** @throws `INPUT_UNREADABLE` if the state file is damaged */
   constructor(
     readonly consortium: ConsortiumConfiguration,
     private readonly dependencies: SessionDependencies,
     private readonly suite: Suite,
   ) {
     const { manifest, chain } = consortium;
-    const { config, schedule, results } = dependencies;
+    const { config, schedule, results, state } = dependencies;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
-    this.#recordsFile = new RecordsFile(config.directory, manifest);
-    const stored = this.#recordsFile.readRun() ?? undefined;
-    const create = (saved?: Uint8Array) =>
+    this.runs = new RunStore(state, manifest);
+    this.#barrierName = `barrier/${toHex(manifest.consortiumId)}`;
+    const stored = this.runs.latest ?? undefined;
+    const [saved] = state.pieces(this.#barrierName);
+    const create = () =>
       new StartBarrier({
         thresholds: manifest,
         self: manifest.indexOf(config.bank),
@@ -125,7 +126,7 @@ export class Session {
         saved,
         stored,
       });
-    this.barrier = this.#loadBarrier(create) ?? create();
+    this.barrier = saved ? (unlessRefused(create) ?? state.throwDamaged()) : create();
   }
 
   /** The first epoch not known to be sealed. */
@@ -231,13 +232,13 @@ export class Session {
   }
 
   /** Recovers after a restart: queues the seals whose results were not written, and moves to the bank's epoch. */
-  async resume(connected: ConnectedBank): Promise<void> {
+  async resume(node: Node): Promise<void> {
     const { manifest, chain } = this.consortium;
     const { results, config } = this.dependencies;
-    const { next } = connected.status();
+    const { next } = node;
     let run = 0;
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
-      const page = (await connected.history(epoch)) ?? [];
+      const page = (await node.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
         results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch }, null);
@@ -255,36 +256,44 @@ export class Session {
    */
   async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
     const { epoch, barrier } = this;
+    const { node } = connected;
     if (this.#statusEpoch < epoch) {
       this.#statusEpoch = epoch;
-      ({ abstains: this.#abstains, evidence: this.evidence } = connected.status());
+      ({ abstains: this.#abstains, evidence: this.evidence } = node);
     }
-    if (connected.oprf) await this.oprf!.poll(connected.oprf);
-    if (!this.#base) this.#takeBase(connected);
+    if (node.oprf) await this.oprf!.poll(node.oprf);
+    if (!this.#base) this.#takeBase(node);
     const facts = this.#facts(connected, mayEnter && epoch === this.epoch && this.#base !== null);
     const { persist, send, output } = barrier.step(facts, now());
-    if (output.some(({ type }) => type === 'store')) {
-      this.#recordsFile.write(this.#read!, this.#read!.claims);
-      this.#stored = this.#read;
-    }
-    for (const entry of persist) this.#saveBarrier(entry);
+    this.#persist(node, persist.at(-1), output.some(({ type }) => type === 'store') ? this.#read : null);
     for (const { to, bytes } of send) connected.announce(to, bytes);
     this.#reportProgress();
     this.#abandonSupersededRead();
     for (const each of output)
       if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
-    if (this.#toBegin && this.#base) this.#begin(this.#toBegin, connected);
+    if (this.#toBegin && this.#base) this.#begin(this.#toBegin, node);
     const base = this.#base;
     const isIdle = facts.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
-    if (connected.oprf && isIdle && base)
-      this.oprf!.prefetch(connected.oprf, epoch, () =>
+    if (node.oprf && isIdle && base)
+      this.oprf!.prefetch(node.oprf, epoch, () =>
         this.reader.readAhead(epoch, barrier.status.wish, base),
       ).catch(this.dependencies.fail);
   }
 
+  /** Makes the barrier's entry and the records of its run durable, in one transaction. */
+  #persist(node: Node, entry: Uint8Array | undefined, records: RunRecords | null): void {
+    if (!entry && !records) return;
+    const { state } = this.dependencies;
+    state.transaction(() => {
+      if (records) this.runs.store(records, records.claims, node.neededRuns(records.epoch));
+      if (entry) state.setPieces(this.#barrierName, [entry]);
+    });
+    if (records) this.#stored = records;
+  }
+
   /** Looks for the base of the current epoch. The reader gets it at once, so that the next read need not wait. */
-  #takeBase(connected: ConnectedBank): void {
-    const base = connected.baseOf(this.epoch);
+  #takeBase(node: Node): void {
+    const base = node.next.epoch === this.epoch ? node.base : null;
     this.#lacksBase = !base;
     if (!base) return;
     this.#base = base;
@@ -308,11 +317,12 @@ export class Session {
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
+    const { node } = connected;
     const { barrier, epoch, oprf } = this;
     const linked = connected.linked();
     const records = barrier.hasRecords ? this.#read : null;
     let evaluation: BarrierTick['evaluation'] = 'ready';
-    if (records && connected.oprf && !oprf!.ensureOutputs(connected.oprf, records.claims))
+    if (records && node.oprf && !oprf!.ensureOutputs(node.oprf, records.claims))
       evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
     const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
     return {
@@ -326,7 +336,7 @@ export class Session {
     };
   }
 
-  async #perform(output: BarrierOutput, connected: ConnectedBank): Promise<void> {
+  async #perform(output: BarrierOutput, { node, stopForwarding }: ConnectedBank): Promise<void> {
     switch (output.type) {
       case 'read':
         // The read may take long, and the bank must serve the others meanwhile.
@@ -335,23 +345,23 @@ export class Session {
         return;
       case 'begin':
         this.#toBegin = output;
-        if (this.#base) this.#begin(output, connected);
+        if (this.#base) this.#begin(output, node);
         return;
       case 'withdraw':
         this.dependencies.log.alert('warn', 'records withdrawn', {
           epoch: output.epoch,
           ...runFields(output.run),
         });
-        return connected.withdraw(output.epoch, output.run);
+        return node.withdraw(output.epoch, output.run);
       case 'catch-up':
-        return connected.catchUp();
+        return node.catchUp();
       case 'sign':
       case 'assemble':
-        return this.#reconfigure(output, connected);
+        return this.#reconfigure(output, node);
       case 'check-forwarded':
         return this.#checkForwarded(output);
       case 'stop-forwarding':
-        return connected.stopForwarding();
+        return stopForwarding();
       default:
         return this.#report(output);
     }
@@ -435,10 +445,14 @@ export class Session {
     this.dependencies.report(bankError({ code: 'RECORDS_LATE', epoch }, reason));
   }
 
-  #begin({ epoch, run, isLate }: BeginOutput, connected: ConnectedBank): void {
-    const { log, fail } = this.dependencies;
+  #begin({ epoch, run, isLate }: BeginOutput, node: Node): void {
+    const { log, fail, state } = this.dependencies;
     this.#toBegin = null;
-    this.#stored ??= { epoch, run, claims: this.#recordsFile.readClaims(connected.bases) };
+    this.#stored ??= {
+      epoch,
+      run,
+      claims: this.runs.load({ epoch, run }, node.bases) ?? state.throwDamaged(),
+    };
     const { claims, info = countsOf(claims) } = this.#stored;
     this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? monotonicTime() };
     log.write('info', 'epoch begun', {
@@ -448,7 +462,7 @@ export class Session {
       ...runFields(run),
     });
     // The seal arrives as an output.
-    connected.reconcile(claims, { epoch, run }).catch((error) => {
+    node.reconcile(claims, { epoch, run }).catch((error) => {
       if (isConcordatError(error, 'WAL_CONFLICT'))
         log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
       else if (!OVERTAKEN.includes(errorFields(error).code)) fail(error);
@@ -456,10 +470,7 @@ export class Session {
   }
 
   /** Signs or stores a reconfiguration. A failure is only logged, because the barrier repeats the task. */
-  async #reconfigure(
-    task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>,
-    connected: ConnectedBank,
-  ): Promise<void> {
+  async #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>, node: Node): Promise<void> {
     const { config, log } = this.dependencies;
     const { epoch } = task;
     const successor = this.proposal?.manifest;
@@ -467,12 +478,12 @@ export class Session {
     try {
       // A bank whose file was removed after it signed gets the reconfiguration from the others.
       if (!successor || !equalBytes(successor.consortiumId, task.successor)) return;
-      if (task.type === 'sign') ({ signature } = await connected.signReconfiguration(successor, epoch));
+      if (task.type === 'sign') ({ signature } = await node.signReconfiguration(successor, epoch));
       else if (
         await storeAssembled(
           this.consortium.manifest,
           { ...task, successor },
-          connected,
+          node,
           config.successors,
           this.suite,
         )
@@ -546,24 +557,6 @@ export class Session {
 
   #name(bank: number): string {
     return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
-  }
-
-  /** Durably replaces the file `barrier` in the state folder. It starts with the id of the manifest. */
-  #saveBarrier(contents: Uint8Array): void {
-    const file = join(this.dependencies.config.directory, 'barrier');
-    replaceFile(file, joinBytes([this.consortium.manifest.consortiumId, contents]));
-  }
-
-  /** Decodes that file. Returns null if it is missing, or was written under another manifest. */
-  #loadBarrier<T>(read: (contents: Uint8Array) => T): T | null {
-    const file = join(this.dependencies.config.directory, 'barrier');
-    if (!existsSync(file)) return null;
-    const { consortiumId } = this.consortium.manifest;
-    const bytes = readFileSync(file);
-    const id = bytes.subarray(0, consortiumId.length);
-    const isWhole = id.length === consortiumId.length;
-    if (isWhole && !equalBytes(id, consortiumId)) return null;
-    return (isWhole && unlessRefused(() => read(bytes.subarray(id.length)))) || throwDamagedState(file);
   }
 }
 

@@ -64,7 +64,7 @@ export interface ConsortiumRules {
   /** Checks the settings of a manifest, before anybody signs it. */
   expectSettings?(settings: Settings, consortium: NewConsortium): void;
   /** Checks that a node could run with the terms in `file`, among so many banks. */
-  expectNodeTerms?(terms: NodeTerms, banks: number, file: string): Promise<void>;
+  expectNodeTerms?(terms: NodeTerms, file: string): void;
   /** Creates the files that a new node needs in its state folder, beside the bank's store. */
   createState?(directory: string, manifest: Manifest, bank: string): Promise<void>;
 }

@@ -32,7 +32,6 @@ import {
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
 import { HistoryFile } from './history.js';
-import { RunFiles } from './run-files.js';
 
 /**
  * The state in which the caller expects to find the log.
@@ -76,7 +75,7 @@ export interface StoreOptions {
 
 /**
  * A bank's durable state, in its own directory: `log` holds the entries of the current epoch, `history` the
- * sealed epochs, `run-N` the records of the epoch's runs, and `lock` the owning process. The log and the
+ * sealed epochs, and `lock` the owning process. The log and the
  * history are each a {@link LogFile}. The log is replaced whenever an epoch begins; the history grows until it is pruned (`keepEpochs`).
  *
  * After a write has failed, every later write to that file fails too.
@@ -93,8 +92,6 @@ export class BankStore {
     private readonly log: OpenLog,
     private readonly history: HistoryFile,
     private readonly keepEpochs: number,
-    /** @internal The stored records of the current epoch's runs. */
-    readonly runs: RunFiles,
   ) {
     this.#entryCodec = logEntryCodec(manifest.size) as Codec<LogEntry>;
     this.#chain = log.chain;
@@ -131,15 +128,7 @@ export class BankStore {
       if (state === 'lost' || state === 'new' || isMissing) await create(fs, directory, options);
       const log = await openLog(fs, directory, options);
       try {
-        const runs = await RunFiles.open(fs, directory, manifest, options.bank);
-        return new BankStore(
-          manifest,
-          lock,
-          log,
-          await openWholeHistory(fs, options, log.chain),
-          keepEpochs,
-          runs,
-        );
+        return new BankStore(manifest, lock, log, await openWholeHistory(fs, options, log.chain), keepEpochs);
       } catch (error) {
         await log.file.close();
         throw error;
@@ -201,7 +190,6 @@ export class BankStore {
     this.#entries = all;
     this.#chain = chain;
     this.#checkpoints = checkpoints;
-    await this.runs.removeBefore(chain.epoch);
     if (this.sealed >= 2 * this.keepEpochs) await this.compact();
   }
 

@@ -270,6 +270,12 @@ export function gracePeriodOf({ faults, parameters }: Manifest): number {
   return (1 + 10 + (HOLDER_TIMEOUT_DELTAS + 3) * (faults + 1) + 16) * parameters.delta;
 }
 
+/**
+ * Returns the number of milliseconds for which a node should stay open after its own seal, so that connected
+ * banks can get what they need for their results. A node that closes earlier counts among the f faulty banks.
+ */
+export const lingerMs = (manifest: Manifest): number => gracePeriodOf(manifest) + manifest.parameters.delta;
+
 function expectIncarnation(incarnation: Uint8Array | undefined): void {
   if (incarnation?.length === INCARNATION_LENGTH) return;
   throw new ConcordatError<BankError>(

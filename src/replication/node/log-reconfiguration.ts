@@ -11,7 +11,6 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { shareTransport } from '../../host/transport/channels.js';
-import { lingerMs } from '../../node/epochs/wait.js';
 import type { NodeConfig } from '../../node/service/config.js';
 import type { Keyring } from '../../node/service/keyring.js';
 import type { SessionLinks } from '../../node/service/links.js';
@@ -20,6 +19,7 @@ import {
   configurationsUpTo,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
+import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { existsSync, readFileSync } from '../../system/files.js';
 import { monotonicTime } from '../../system/time.js';
 import { membershipFault, unfitSuccessor } from '../core/host/reconfiguration.js';

@@ -5,6 +5,7 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { type Clock, nodeClock } from '../../../src/host/clock.js';
+import { StateFile } from '../../../src/host/storage/state-file.js';
 import { Node } from '../../../src/node/epochs/node.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
@@ -295,6 +296,7 @@ describe('entering an epoch under the private profile', () => {
         },
         log: { write() {}, throttled() {}, alert() {} },
         monitor: { phase() {}, output() {}, notice() {} },
+        state: new StateFile(world.path),
         results: { progress: { served: 0 } },
         schedule: { due: () => at.due },
         isRequested: () => false,
@@ -309,9 +311,12 @@ describe('entering an epoch under the private profile', () => {
       usage: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
     });
     const connected = {
-      oprf: { evaluate, status },
-      status: () => ({}),
-      baseOf: () => memoryBases(manifest).empty,
+      node: {
+        oprf: { evaluate, status },
+        next: session,
+        base: memoryBases(manifest).empty,
+        neededRuns: () => [],
+      },
       linked: () => [1, 2, 3],
       announce() {},
       stopForwarding() {},

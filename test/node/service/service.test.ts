@@ -57,6 +57,13 @@ const mistakesOf = async (bank: string, scope: InspectOptions = {}) =>
 const ALL = { epochs: { gatherMs: 600_000 } };
 const COMPLETE = BANKS.map(() => 'complete');
 
+/** Changes the first epoch whose results a state folder records as unwritten. */
+function setPublished(folder: string, published: number): void {
+  const writer = new ResultWriter({ directory: world.at(folder), results: '', ledger: '' });
+  writer.progress.published = published;
+  writer.save();
+}
+
 /** Checks that a bank's own files yield a valid receipt, once it has the signatures of f + 1. */
 async function expectReceipt(bank: string, epoch: number): Promise<void> {
   const folder = `${bank}/results/00000${epoch}`;
@@ -86,9 +93,7 @@ describe('nodes in service', () => {
     for (const { ended } of world.nodes.values()) await ended;
     const cwd = world.at('a');
     for (const [name, length, remedy] of [
-      ['progress.json', 20, /progress.json: it is truncated or damaged; remove it/],
-      ['records', 10, /records: it is truncated or damaged; remove it/],
-      ['barrier', 33, /barrier: it is truncated or damaged; remove it/],
+      ['node.sqlite', 5000, /node.sqlite: it is truncated or damaged; remove it/],
       ['from-0/log', 300, /log: the file was truncated from \d+ to 300 bytes; start once with --log lost/],
     ] as const) {
       const file = `${cwd}/state/${name}`;
@@ -163,9 +168,7 @@ describe('nodes in service', () => {
     rmSync(world.at('a/results'));
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.table('a', 0)).toBe('k,v\n1,confidential\n');
-    const stored = readdirSync(world.at('a/state/from-0')).filter(
-      (name) => !/^(run-\d+|bases.*)$/.test(name),
-    );
+    const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !name.startsWith('bases'));
     expect(stored.sort()).toEqual(['history', 'lock', 'log']);
   });
 
@@ -189,7 +192,7 @@ describe('nodes in service', () => {
     // As if it was killed between store and folder.
     await world.halt();
     rmSync(world.at('d/results'), { recursive: true });
-    world.alter('d/state/progress.json', { published: 1 });
+    setPublished('d/state', 1);
     await world.start('d');
     await world.sealed('ad', 1);
     expect(readdirSync(world.at('d/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
@@ -229,7 +232,7 @@ describe('nodes in service', () => {
     await world.halt();
     rmSync(world.at('d/state/from-1'), { recursive: true });
     for (const published of [2, 1]) {
-      world.alter('d/state/progress.json', { published });
+      setPublished('d/state', published);
       for (const scope of [{}, { log: 'new' }] as const)
         expect(await mistakesOf('d', scope)).toMatch(/has run/);
     }
@@ -300,7 +303,7 @@ describe('results', () => {
     for (const name of ['000000', '000001', '000002', '000007', ...others])
       mkdirSync(world.at(`results/${name}/inner`), { recursive: true });
     for (const name of ['000001', '000002']) world.write(`results/${name}.signers.json`, {});
-    world.write('progress.json', { published: 8, served: 0, since: 0 });
+    setPublished('.', 8);
     const pruned = (keepResults?: number): number[] => {
       const results = new ResultWriter({
         results: world.at('results'),

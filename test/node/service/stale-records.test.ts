@@ -1,6 +1,8 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { withStateFile } from '../../../src/host/storage/state-file.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
@@ -48,19 +50,14 @@ async function expectSealed(time: number, balance: string): Promise<void> {
 }
 
 describe('a state file', () => {
-  it.each([
-    ['records', 7],
-    ['barrier', 7],
-    ['barrier', 33],
-  ])('is reported with the remedy if it is %s, cut to %i bytes', async (name, length) => {
+  it.each(['run', 'barrier'])('is reported with the remedy if its entry "%s" is invalid', async (name) => {
     await world.configure();
-    writeFileSync(
-      world.at(`a/state/${name}`),
-      Uint8Array.of(...MANIFEST.consortiumId, 0).subarray(0, length),
-    );
     const { setup } = await inspectNode(world.at('a/node.json'), { log: 'new' });
+    withStateFile(world.at('a/state'), (state) =>
+      state.setPieces(`${name}/${toHex(MANIFEST.consortiumId)}`, [Uint8Array.of(0)]),
+    );
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })), { log: 'new' });
-    await expect(service.run()).rejects.toThrow(new RegExp(`${name}: it is truncated or damaged; remove it`));
+    await expect(service.run()).rejects.toThrow('node.sqlite: it is truncated or damaged; remove it');
   });
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
+import { StateFile } from '../../../src/host/storage/state-file.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
 import { MANIFEST, suite } from './world.js';
 
@@ -17,6 +18,7 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
   const alert = vi.fn();
   const dependencies = {
     config: { bank: 'a', directory, epochs: { follow: [] } },
+    state: new StateFile(directory),
     log: { alert },
     monitor: { output() {} },
     results: { progress: { served: 0 } },
@@ -25,7 +27,7 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
   };
   const consortium = { manifest: MANIFEST, chain: genesisChain(MANIFEST), earlierEpochs: [] };
   const session = new Session(consortium as never, dependencies as never, suite);
-  const connected = { status: () => ({}), baseOf: () => null, linked: () => [1, 2], announce() {} };
+  const connected = { node: { next: { epoch: 0 }, base: null }, linked: () => [1, 2], announce() {} };
   await session.tick(connected as never, true);
   expect(session.notReadyReason).toMatch(/^it is fetching/);
 

@@ -36,5 +36,5 @@ it.each<[string, Partial<Claims>]>([
 
 it('refuses claims against an unknown base, and claims whose records are cut off', () => {
   expect(decodeClaims(schema, memoryBases(format), encodeClaims(claims))).toBeNull();
-  expect(decodeClaims(schema, bases, [...encodeClaims(claims)].slice(0, -1))).toBeNull();
+  expect(decodeClaims(schema, bases, [...encodeClaims(claims)].slice(0, -1).values())).toBeNull();
 });
