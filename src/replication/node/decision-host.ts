@@ -6,14 +6,16 @@
  * apart. Every message carries its question, so a bank learns of a question from the first vote on it. And
  * the host keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets
  * them again. No message requests anything from the host, so none can be used for amplification.
+ *
+ * One log serves all manifests. A change of manifest is therefore only a restart, and no crash can interrupt it halfway.
  */
 
 import { join } from 'node:path';
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct, text, union } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Clock } from '../../host/clock.js';
 import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
@@ -28,10 +30,10 @@ import { type StoreOptions, setAside } from '../../node/storage/store.js';
 import { type Decision, proposeDecision } from '../core/decisions/decision.js';
 import { type DecisionDocument, decisionDocument } from '../core/decisions/document.js';
 import {
+  byzantineRule,
   committeeOf,
   type DecisionTerms,
   type DecisionVoter,
-  decisionError,
   termsCodec,
 } from '../core/decisions/terms.js';
 import type {
@@ -43,7 +45,10 @@ import type {
 import type { DecisionChoice } from '../core/decisions/votes.js';
 import type { SetupOptions } from '../core/setup.js';
 
-/** The options of a {@link DecisionHost}. `rule` and `rounds` must be the same at all banks. */
+/**
+ * The options of a {@link DecisionHost}. `rule` and `rounds` must be the same at all banks. With
+ * `predecessors`, the rule must always have been `byzantineRule`.
+ */
 export interface DecisionHostOptions
   extends Omit<SetupOptions, 'pace'>,
     Pick<StoreOptions, 'directory' | 'log' | 'fileSystem' | 'processes'>,
@@ -92,7 +97,7 @@ export interface VoteOptions {
 export interface HostedDecision extends DecisionResult {
   /** The latest attempt that f + 1 banks are known to have reached, or 1. If it is above `attempt`, vote in it. */
   readonly invited: number;
-  /** The bank that first sent the question, as long as this bank has neither voted nor a certificate; else null. */
+  /** The bank that first sent the question, as long as nothing binds this bank to it; else null. */
   readonly heardFrom: number | null;
 }
 
@@ -138,7 +143,8 @@ interface Question {
   readonly key: string;
   /**
    * The peer that the question is charged to while it is only in memory. It is null once this bank has voted
-   * or holds the certificate. Nothing is written before that, so a peer cannot fill the disk.
+   * or holds a certificate or an earlier manifest's lock. Nothing is written before that, so a
+   * peer cannot fill the disk.
    */
   sender: number | null;
   /** The log entries that have not been written yet. */
@@ -183,7 +189,8 @@ export class DecisionHost {
   ) {
     const { manifest, index, secrets, suite, transport, clock } = options;
     const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
-    this.#voter = { ...committeeOf(manifest), bank: index, sign };
+    const predecessors = (options.predecessors ?? []).map(committeeOf);
+    this.#voter = { ...committeeOf(manifest), predecessors, bank: index, sign };
     this.#host = new Host<Input, Step>(
       {
         step: (inputs) => inputs.flatMap((input) => this.#handle(input)),
@@ -213,7 +220,7 @@ export class DecisionHost {
     const lock = await FileLock.acquire(fs, join(directory, 'lock'), options.processes);
     let file: LogFile | undefined;
     try {
-      const log = await openLog(fs, { ...options, bank });
+      const log = await openLog(fs, { ...options, bank, manifest: options.predecessors?.[0] ?? manifest });
       file = log.file;
       const host = new DecisionHost(options, file, lock, log.records);
       await host.#start();
@@ -265,9 +272,11 @@ export class DecisionHost {
     const { id, subject, choice, reason = '' } = vote;
     const bound = this.#withId(id).filter(({ sender }) => sender === null);
     const known = bound.find(({ terms }) => terms.subject === subject);
-    if (!known && bound.length > 0)
+    // An inherited lock makes a question known, but says nothing about this bank's own votes.
+    const isFirstVote = !known?.decision.result.certificate && !known?.decision.result.attempt;
+    if (isFirstVote && bound.some((other) => other !== known))
       throw hostError({ code: 'DECISION_ID_USED', id }, `"${id}" is already the id of another question`);
-    if (!known && this.#isLost && vote.neverVoted !== true)
+    if (isFirstVote && this.#isLost && vote.neverVoted !== true)
       throw hostError(
         { code: 'DECISION_VOTES_LOST', id },
         `this bank has lost the log of its votes, and a second vote could prove it faulty; if it has never voted on "${id}", vote with neverVoted`,
@@ -325,6 +334,12 @@ export class DecisionHost {
     });
   }
 
+  /** Returns the manifest to which a decision's state refers, and under which its document verifies. */
+  manifestOf({ consortiumId }: DecisionResult): Manifest {
+    const { manifest, predecessors } = this.options;
+    return predecessors?.find((each) => equalBytes(each.consortiumId, consortiumId)) ?? manifest;
+  }
+
   /** Stops listening, and closes the log. */
   close(): Promise<void> {
     this.#stop(hostError({ code: 'DECISIONS_CLOSED' }, 'the decision host is closed'));
@@ -378,14 +393,14 @@ export class DecisionHost {
   #receive({ from, bytes }: MessageInput): Step {
     const received = unlessRefused(() => decode(messageCodec, bytes));
     const key = received ? toHex(received.message.subarray(0, 32)) : '';
-    const known = this.#questions.get(key);
     const question =
-      known ?? (received && unlessRefused(() => this.#question(received.id, received.subject)));
-    if (!received || question?.key !== key) {
+      this.#questions.get(key) ??
+      (received && unlessRefused(() => this.#question(received.id, received.subject)));
+    if (!received || !question?.decision.isOwn(received.message)) {
       const reason = 'the message is malformed, or its sender uses another rule or number of rounds';
       return refusal(from, received?.id ?? '', reason);
     }
-    if (!known) this.#remember(question, from);
+    if (!this.#questions.has(question.key)) this.#remember(question, from);
     return this.#step(question, { type: 'message', from, bytes: received.message });
   }
 
@@ -404,8 +419,9 @@ export class DecisionHost {
     const stalled: Question[] = [];
     for (const question of this.#questions.values()) {
       const { certificate, attempt, outcome } = question.decision.result;
+      const isStalled = attempt > 0 ? outcome !== 'pending' : question.decision.hasInherited;
       if (certificate) certified.push(question);
-      else if (attempt > 0 && outcome !== 'pending') stalled.push(question);
+      else if (isStalled) stalled.push(question);
     }
     const turn = this.#rotations++;
     const next = (questions: readonly Question[], count: number): Question[] =>
@@ -425,6 +441,7 @@ export class DecisionHost {
     for (const event of output) if (event.type === 'invited') question.invited = event.attempt;
     const isCertified = persist.length > 0 && question.decision.result.certificate !== null;
     if (isCertified) question.sender = null;
+    if (question.decision.hasInherited) question.sender = null;
     unwritten.push(...persist);
     return {
       id,
@@ -453,7 +470,7 @@ export class DecisionHost {
     for (const waiter of this.#waiters) {
       const result = waiter.id === id ? this.#preferred(id) : null;
       if (!result?.certificate) continue;
-      waiter.resolve(decisionDocument(this.options.manifest, result));
+      waiter.resolve(decisionDocument(this.manifestOf(result), result));
       this.#waiters.delete(waiter);
     }
   }
@@ -462,31 +479,6 @@ export class DecisionHost {
     this.#host.stop(reason);
     for (const { reject } of this.#waiters) reject(reason);
     this.#waiters.clear();
-  }
-}
-
-/**
- * Reads the certified decisions from the log of a host that no longer runs, such as that of an earlier
- * manifest. A missing log has none.
- * @throws `LogError`
- */
-export async function readCertified(
-  directory: string,
-  manifest: Manifest,
-  bank: string,
-): Promise<HostedDecision[]> {
-  try {
-    const { file, records } = await openLog(nodeFileSystem, { directory, manifest, bank });
-    await file.close();
-    const sign = () => decisionError('DECISION_INVALID', 'a decision that is only read cannot sign');
-    const { decisions } = restore({ ...committeeOf(manifest), bank: manifest.indexOf(bank), sign }, records);
-    return decisions
-      .map(questionOf)
-      .map(stateOf)
-      .filter(({ certificate }) => certificate);
-  } catch (error) {
-    if (isConcordatError(error, 'LOG_MISSING')) return [];
-    throw error;
   }
 }
 
@@ -511,18 +503,21 @@ function restore(
   timeoutMs?: number,
 ): { decisions: Decision[]; isLost: boolean } {
   const logs = new Map<string, { terms: DecisionTerms; log: Uint8Array[] }>();
+  // The Byzantine quorum changes with the manifest, and the question stays the same.
+  const ruleOf = ({ rule, threshold }: DecisionTerms) =>
+    voter.predecessors?.length ? byzantineRule : { name: rule, threshold: () => threshold };
   let isLost = false;
   for (const record of records.map((each) => decode(recordCodec, each))) {
     if (record.type === 'lost') isLost = true;
     else {
-      const key = toHex(encode(termsCodec, record.terms));
+      const threshold = ruleOf(record.terms).threshold(voter.size, voter.faults);
+      const key = toHex(encode(termsCodec, { ...record.terms, threshold }));
       logs.set(key, { terms: record.terms, log: [...(logs.get(key)?.log ?? []), ...record.entries] });
     }
   }
-  const decisions = [...logs.values()].map(({ terms, log }) => {
-    const rule = { name: terms.rule, threshold: () => terms.threshold };
-    return proposeDecision(voter, { ...terms, rule, log, timeoutMs });
-  });
+  const decisions = [...logs.values()].map(({ terms, log }) =>
+    proposeDecision(voter, { ...terms, rule: ruleOf(terms), log, timeoutMs }),
+  );
   return { decisions, isLost };
 }
 

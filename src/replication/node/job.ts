@@ -10,7 +10,7 @@ import type { ConsortiumConfiguration } from '../../node/service/reconfiguration
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
-import { expectLogCanFollow } from './log-reconfiguration.js';
+import { expectLogCanFollow, expectNewManifest } from './log-reconfiguration.js';
 import { NodeReplication, replicaFile } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
 import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
@@ -89,6 +89,7 @@ export class ReplicationJob implements Job {
   }
 
   expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
+    if (this.#isOn) expectNewManifest(consortium, successor);
     if (this.machine) expectLogCanFollow(consortium, successor);
   }
 

@@ -66,14 +66,21 @@ export function nodeReplicaSetup(
 }
 
 /**
+ * Checks that a successor is no earlier manifest, whose old votes would count again.
+ * @throws `SUCCESSOR_UNFIT`
+ */
+export function expectNewManifest(consortium: ConsortiumConfiguration, successor: Manifest): void {
+  for (let each: typeof consortium.previous = consortium; each; each = each.previous)
+    if (equalBytes(each.manifest.consortiumId, successor.consortiumId))
+      throw unfitSuccessor('the consortium has already run under it');
+}
+
+/**
  * Checks that the log could continue under a successor. A node does so before it signs the reconfiguration,
  * which cannot be taken back.
  * @throws `SUCCESSOR_UNFIT`
  */
 export function expectLogCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
-  for (let each: typeof consortium.previous = consortium; each; each = each.previous)
-    if (equalBytes(each.manifest.consortiumId, successor.consortiumId))
-      throw unfitSuccessor('the consortium has already run under it');
   const inForce = consortium.manifest;
   const idsOf = ({ banks }: Manifest): string[] => banks.map(({ id }) => id);
   const fault = membershipFault(idsOf(inForce), idsOf(successor), inForce.faults);

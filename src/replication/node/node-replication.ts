@@ -2,8 +2,7 @@
  * The replicated log and the decisions of `concordat node`. They run beside the epochs for as long as a session
  * lasts, each on its own channel of the node's links.
  *
- * The replica keeps `replica.sqlite` in the state folder. The decisions of each manifest are in the folder
- * `decisions` of that manifest's store.
+ * The replica keeps `replica.sqlite` in the state folder, and the decisions keep the folder `decisions`.
  */
 
 import { dirname, join } from 'node:path';
@@ -13,11 +12,14 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';
-import { storeFolder } from '../../node/service/config.js';
 import type { NodeSetup, ServiceCalls } from '../../node/service/job.js';
 import type { SessionLinks } from '../../node/service/links.js';
 import { errorFields } from '../../node/service/logger.js';
-import { type ConsortiumConfiguration, epochsWith } from '../../node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  epochsWith,
+} from '../../node/service/reconfiguration.js';
 import type { LogState } from '../../node/storage/store.js';
 import { inputError, systemReason } from '../../system/errors.js';
 import {
@@ -34,10 +36,10 @@ import { replaceFile } from '../../system/output.js';
 import type { DecisionOutput } from '../core/decisions/types.js';
 import type { ReplicaOutput } from '../core/log/replica.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
-import { DecisionHost, readCertified } from './decision-host.js';
+import { DecisionHost } from './decision-host.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { ReplicaHost } from './replica-host.js';
-import type { NodeDecision, ReplicationAccess } from './replication-api.js';
+import type { ReplicationAccess } from './replication-api.js';
 import { SqliteStore } from './sqlite/sqlite-store.js';
 
 const REPLACE_STORE =
@@ -48,9 +50,6 @@ export const replicaFile = (directory: string): string => join(directory, 'repli
 
 /** Returns the path of the file by which `node init` records that the bank's replica has never run. */
 const newReplicaMarker = (directory: string): string => join(directory, 'replica.new');
-
-const decisionsFolder = (directory: string, { chain }: ConsortiumConfiguration): string =>
-  join(storeFolder(directory, chain.epoch), 'decisions');
 
 /** Records that the bank's replica has never run, so that the node's first start needs no `--log new`. */
 export function markReplicaNew(directory: string): void {
@@ -123,8 +122,6 @@ export interface ReplicationOptions {
   readonly links: SessionLinks;
   /** The state that the operator gave with `--log`, if any. */
   readonly statedLog: LogState | undefined;
-  /** The state in which the bank's write-ahead log of this manifest was opened. */
-  readonly bankLog: LogState;
   /** Called when the replica's state may have changed. */
   readonly onStateChanged: () => void;
 }
@@ -136,7 +133,6 @@ export class NodeReplication implements ReplicationAccess {
   reconfiguration: LogReconfiguration | null = null;
   decisions!: DecisionHost;
   failure: string | null = null;
-  readonly earlierDecisions: NodeDecision[] = [];
   #store: SqliteStore | null = null;
 
   private constructor(private readonly options: ReplicationOptions) {}
@@ -187,29 +183,23 @@ export class NodeReplication implements ReplicationAccess {
   }
 
   async #openDecisions(): Promise<void> {
-    const { consortium, dependencies, transports, statedLog, bankLog } = this.options;
-    const { directory, bank } = dependencies.config;
-    const folder = decisionsFolder(directory, consortium);
-    const isFirstStart = statedLog === 'new' || bankLog === 'init' || existsSync(newReplicaMarker(directory));
+    const { consortium, dependencies, transports, statedLog } = this.options;
+    const { directory } = dependencies.config;
+    const folder = join(directory, 'decisions');
+    const isFirstStart = statedLog === 'new' || existsSync(newReplicaMarker(directory));
     // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
-    const isLost = bankLog === 'lost' || !(isFirstStart || existsSync(join(folder, 'log')));
+    const isLost = statedLog === 'lost' || !(isFirstStart || existsSync(join(folder, 'log')));
     this.decisions = await DecisionHost.open({
       ...this.#keys,
+      predecessors: configurationsUpTo(consortium)
+        .slice(0, -1)
+        .map(({ manifest }) => manifest),
       directory: folder,
       log: isLost ? 'lost' : 'init',
       transport: transports.decisions,
       onOutput: (output) => this.#onDecision(output),
       onFailure: dependencies.fail,
     });
-    for (let earlier = consortium.previous; earlier; earlier = earlier.previous) {
-      const { manifest } = earlier;
-      try {
-        const results = await readCertified(decisionsFolder(directory, earlier), manifest, bank);
-        this.earlierDecisions.unshift(...results.map((result) => ({ manifest, result })));
-      } catch (error) {
-        dependencies.log.alert('warn', 'earlier decisions unreadable', errorFields(error));
-      }
-    }
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
@@ -290,6 +280,12 @@ export class NodeReplication implements ReplicationAccess {
     const { id } = event;
     if (event.type === 'outcome') log.write('info', 'decision', { id, outcome: event.outcome });
     else if (event.type === 'invited') log.write('info', 'decision retried', { id, attempt: event.attempt });
+    else if (event.type === 'contested')
+      log.alert('error', 'decision contested', {
+        id,
+        reason:
+          'another manifest may have certified the opposite outcome: ask the other banks before you act',
+      });
     else if (event.type === 'faulty')
       log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
     else if (event.type === 'refused')

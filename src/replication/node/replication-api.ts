@@ -18,14 +18,8 @@ import { decisionDocument } from '../core/decisions/document.js';
 import { DECISION_CHOICES } from '../core/decisions/votes.js';
 import { MAX_BATCH, type OperationInput } from '../core/operations/operation.js';
 import type { OperationOutcome } from '../core/operations/outcome.js';
-import type { DecisionHost, HostedDecision, VoteOptions } from './decision-host.js';
+import type { DecisionHost, HostedDecision } from './decision-host.js';
 import type { ReplicaHost } from './replica-host.js';
-
-/** A decision, with the manifest under which its document verifies. */
-export interface NodeDecision {
-  readonly manifest: Manifest;
-  readonly result: HostedDecision;
-}
 
 /** The replica and the decisions of a running node. */
 export interface ReplicationAccess {
@@ -38,8 +32,6 @@ export interface ReplicationAccess {
   /** The reason why a replica that runs could not serve a submission now, or null. */
   readonly notReadyReason: string | null;
   readonly decisions: DecisionHost;
-  /** The certified decisions of earlier manifests, oldest first. */
-  readonly earlierDecisions: readonly NodeDecision[];
 }
 
 /** One authenticated request. */
@@ -336,13 +328,15 @@ const voteShape = v.strictObject({
   neverVoted: v.optional(v.boolean()),
 });
 
-function decisionJson({ manifest, result }: NodeDecision): object {
+function decisionJson({ decisions }: ReplicationAccess, result: HostedDecision): object {
+  const manifest = decisions.manifestOf(result);
   const { terms, outcome, attempt, invited, heardFrom, lockedOn, certificate, votes, proofs } = result;
   const name = (bank: number): string => manifest.banks[bank]!.id;
   return {
     id: terms.id,
     subject: terms.subject,
     outcome,
+    isContested: result.isContested,
     attempt,
     invited,
     lockedOn,
@@ -353,45 +347,29 @@ function decisionJson({ manifest, result }: NodeDecision): object {
   };
 }
 
-async function listDecisions({
-  access: { manifest, decisions, earlierDecisions },
-}: Call): Promise<HttpResponse> {
-  const current = (await decisions.list()).map((result) => ({ manifest, result }));
-  return ok({ decisions: [...earlierDecisions, ...current].map(decisionJson) });
-}
-
-/** Returns the decision with this id that was certified under an earlier manifest, if there is one. */
-export const decidedEarlier = (
-  { earlierDecisions }: ReplicationAccess,
-  id: string,
-): NodeDecision | undefined => earlierDecisions.find(({ result }) => result.terms.id === id);
-
-/** Casts the bank's vote, unless an earlier manifest has decided a question with that id. */
-export async function castVote(access: ReplicationAccess, vote: VoteOptions): Promise<HostedDecision> {
-  if (decidedEarlier(access, vote.id))
-    refuse('DECISION_ID_USED', `"${vote.id}" was decided under an earlier manifest`);
-  return access.decisions.vote(vote);
+async function listDecisions({ access }: Call): Promise<HttpResponse> {
+  const results = await access.decisions.list();
+  return ok({ decisions: results.map((result) => decisionJson(access, result)) });
 }
 
 async function vote({ access, request }: Call): Promise<HttpResponse> {
-  const vote = await readBody(request, voteShape);
-  return ok(decisionJson({ manifest: access.manifest, result: await castVote(access, vote) }));
+  const options = await readBody(request, voteShape);
+  return ok(decisionJson(access, await access.decisions.vote(options)));
 }
 
-async function findDecision({ access, name: id }: Call): Promise<NodeDecision> {
-  const earlier = decidedEarlier(access, id);
-  if (earlier) return earlier;
-  const result =
-    (await access.decisions.get(id)) ?? refuse('NOT_FOUND', 'this bank has not heard of such a decision');
-  return { manifest: access.manifest, result };
+async function findDecision({ access, name: id }: Call): Promise<HostedDecision> {
+  return (
+    (await access.decisions.get(id)) ?? refuse('NOT_FOUND', 'this bank has not heard of such a decision')
+  );
 }
 
 async function getDecision(call: Call): Promise<HttpResponse> {
-  return ok(decisionJson(await findDecision(call)));
+  return ok(decisionJson(call.access, await findDecision(call)));
 }
 
 async function getDocument(call: Call): Promise<HttpResponse> {
-  const { manifest, result } = await findDecision(call);
+  const result = await findDecision(call);
+  const manifest = call.access.decisions.manifestOf(result);
   if (!result.certificate && result.proofs.length === 0)
     refuse('DECISION_NOT_FINAL', `the decision has no certificate yet: its state is ${result.outcome}`);
   return ok(decisionDocument(manifest, result));

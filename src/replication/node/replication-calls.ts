@@ -3,10 +3,12 @@
  * looks them up.
  */
 
-import { decisionDocument } from '../core/decisions/document.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { TICK_MS } from '../../node/service/schedule.js';
+import { sleep } from '../../system/time.js';
 import type { DecisionsHandle } from './open-decisions.js';
 import type { ReplicaHandle } from './open-replica.js';
-import { castVote, decidedEarlier, type ReplicationAccess, runningReplica } from './replication-api.js';
+import { type ReplicationAccess, runningReplica } from './replication-api.js';
 
 type ReplicaCalls = Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
   Pick<ReplicaHandle['state'], 'get' | 'scan'>;
@@ -37,19 +39,20 @@ export function logCalls(current: () => ReplicationAccess): LogCalls {
 /** Returns the `decisions` of a bank. */
 export function decisionCalls(current: () => ReplicationAccess): Omit<DecisionsHandle, 'close'> {
   return {
-    vote: async (vote) => castVote(current(), vote),
-    async get(id) {
-      const access = current();
-      return decidedEarlier(access, id)?.result ?? access.decisions.get(id);
-    },
-    async list() {
-      const { earlierDecisions, decisions } = current();
-      return [...earlierDecisions.map(({ result }) => result), ...(await decisions.list())];
-    },
+    vote: async (options) => current().decisions.vote(options),
+    get: async (id) => current().decisions.get(id),
+    list: async () => current().decisions.list(),
     async decided(id) {
-      const access = current();
-      const earlier = decidedEarlier(access, id);
-      return earlier ? decisionDocument(earlier.manifest, earlier.result) : access.decisions.decided(id);
+      for (;;) {
+        try {
+          return await current().decisions.decided(id);
+        } catch (error) {
+          // The question outlasts the session. Once the bank is closed, `current` throws another error.
+          if (!isConcordatError(error, 'DECISIONS_CLOSED') && !isConcordatError(error, 'BANK_UNAVAILABLE'))
+            throw error;
+        }
+        await sleep(TICK_MS);
+      }
     },
   };
 }

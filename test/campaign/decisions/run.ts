@@ -9,7 +9,7 @@ import {
 import { DecisionSimulation } from '../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { violationOf } from '../campaign.js';
-import { simulatedAuthenticators } from '../replication/authenticators.js';
+import { simulatedVoters, successorVoters } from './voters.js';
 
 /** The parameters of one simulated decision. */
 export interface DecisionScenario {
@@ -32,6 +32,8 @@ export interface DecisionScenario {
   readonly crash: number;
   /** The probability that the network is partitioned during an attempt. */
   readonly split: number;
+  /** The change of manifest after the attempts under faults, if any. As many such attempts follow it. */
+  readonly change: 'add' | 'remove' | 'rotate' | null;
 }
 
 /** The result of one run. */
@@ -42,18 +44,6 @@ export interface DecisionVerdict {
 }
 
 const ATTEMPT_MS = 1000;
-
-/** Returns voters with fast simulated signatures, which prove nothing outside a simulation. */
-export function simulatedVoters(size: number, faults = maxFaults(size)): DecisionVoter[] {
-  return simulatedAuthenticators(size).map(({ sign, verify }, bank) => ({
-    consortiumId: new Uint8Array(32),
-    size,
-    faults,
-    bank,
-    sign,
-    verify,
-  }));
-}
 
 /**
  * Draws the scenario of a seed.
@@ -75,6 +65,7 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
     late: random.pick([0, 0.1, 0.4]),
     crash: random.pick([0, 0.03, 0.15]),
     split: random.pick([0, 0.5, 1]),
+    change: random.pick([null, null, null, 'add', banks > 1 ? 'remove' : null, 'rotate'] as const),
     ...given,
   };
 }
@@ -82,18 +73,47 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
 /** Yields slightly simpler scenarios for shrinking. */
 export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator<DecisionScenario> {
   const { attempts, adversaries } = scenario;
+  if (scenario.change) yield { ...scenario, change: null };
   if (attempts > 1) yield { ...scenario, attempts: attempts - 1 };
   for (const i of adversaries.keys()) yield { ...scenario, adversaries: adversaries.toSpliced(i, 1) };
   for (const chance of ['drop', 'late', 'crash', 'split'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
 }
 
+/** The voters of one manifest, in an order that begins with the Byzantine ones. */
+interface Committee {
+  readonly voters: readonly DecisionVoter[];
+  readonly places: readonly number[];
+  readonly adversaries: readonly DecisionAdversary[];
+}
+
+/** Draws the committee after a change. Byzantine banks stay so, and a newcomer may be one if f allows it. */
+function successorOf(before: Committee, { change }: DecisionScenario, random: Random): Committee {
+  const [voter] = before.voters;
+  const names = before.places.map((place) => voter!.banks[place]!.id);
+  const byzantine = names.slice(0, before.adversaries.length);
+  const isOverLimit = change === 'remove' && byzantine.length > maxFaults(names.length - 1);
+  const chosen = random.pick(isOverLimit ? byzantine : names);
+  if (change === 'add') names.splice(byzantine.length, 0, 'newcomer');
+  if (change === 'add' && byzantine.length < maxFaults(names.length)) byzantine.push('newcomer');
+  if (change === 'remove') names.splice(names.indexOf(chosen), 1);
+  const ids = random.shuffle([...names]);
+  return {
+    voters: successorVoters(voter!, ids, change === 'rotate' ? [chosen] : []),
+    places: names.map((name) => ids.indexOf(name)),
+    adversaries: byzantine
+      .filter((name) => ids.includes(name))
+      .map(() => random.pick(['two-faced', random.pick(DECISION_ADVERSARIES)])),
+  };
+}
+
 function simulationOf(
-  { banks, rounds, adversaries, attempts, drop, late, crash, split }: DecisionScenario,
+  { rounds, attempts, drop, late, crash, split }: DecisionScenario,
+  { voters, places, adversaries }: Committee,
   random: Random,
+  previous?: DecisionSimulation,
 ): DecisionSimulation {
-  const voters = simulatedVoters(banks);
-  const places = random.shuffle([...voters.keys()]);
+  const banks = voters.length;
   const untilMs = attempts * ATTEMPT_MS;
   // Byzantine banks are in no group, so they reach both sides.
   const partitions = Array.from({ length: attempts }, (_, i) => {
@@ -103,6 +123,7 @@ function simulationOf(
   }).filter(() => random.chance(split));
   return new DecisionSimulation({
     voters,
+    previous,
     question: { id: 'campaign', subject: '', rounds, timeoutMs: 0.8 * ATTEMPT_MS },
     byzantine: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
     network: {
@@ -112,21 +133,25 @@ function simulationOf(
       unstable: { untilMs, drop, late, lateMs: 2 * ATTEMPT_MS },
     },
     crashes: { chance: crash, untilMs },
-    random: random.fork('sitting'),
+    random: random.fork(previous ? 'successor' : 'sitting'),
   });
 }
 
 /** Runs a scenario. An exception during the run counts as a violation. */
 export function runDecision(scenario: DecisionScenario): DecisionVerdict {
   const random = new Random(scenario.seed);
-  const simulation = simulationOf(scenario, random);
-  const { checker, world, decisions } = simulation;
-  const honest = [...decisions.keys()];
+  const voters = simulatedVoters(scenario.banks);
+  const genesis = { voters, places: random.shuffle([...voters.keys()]), adversaries: scenario.adversaries };
+  const first = simulationOf(scenario, genesis, random);
+  let simulation = first;
   const sides = random.shuffle(['approve', 'reject'] as const);
   let attempt = 1;
   let hidden = false;
-  try {
-    for (; attempt <= scenario.attempts && !simulation.isFinal; attempt++) {
+  let isHiddenAtChange = false;
+  const voteUnderFaults = (): void => {
+    const { checker, world, decisions } = simulation;
+    const honest = [...decisions.keys()];
+    for (const end = attempt + scenario.attempts; attempt < end && !simulation.isFinal; attempt++) {
       const now = attempt;
       // Usually just enough honest banks agree that the Byzantine ones decide whether there is a quorum.
       const many = checker.terms.threshold - checker.byzantine.size + random.pick([0, 0, 0, 0, 1, -1]);
@@ -139,26 +164,39 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
       simulation.wait(ATTEMPT_MS);
       hidden ||= checker.isHidden;
     }
+  };
+  try {
+    voteUnderFaults();
+    // Nothing flows back to an earlier manifest, so this order also covers banks that switch at different times.
+    if (scenario.change) {
+      isHiddenAtChange = first.checker.isHidden;
+      simulation = simulationOf(scenario, successorOf(genesis, scenario, random), random, first);
+      voteUnderFaults();
+    }
     simulation.wait((scenario.attempts + 3) * ATTEMPT_MS);
     // One attempt spreads the locks, one decides, and each withheld lock can spoil one more.
     const opinion = sides[attempt % 2]!;
     for (const last = attempt + scenario.attempts + 1; attempt <= last && !simulation.isFinal; attempt++) {
-      for (const bank of honest) simulation.vote(bank, attempt, opinion);
+      for (const bank of simulation.decisions.keys()) simulation.vote(bank, attempt, opinion);
       simulation.wait(ATTEMPT_MS);
     }
     if (!simulation.isFinal)
-      checker.violations.add('termination: honest banks of one opinion do not all get a certificate');
+      simulation.checker.violations.add(
+        'termination: honest banks of one opinion do not all get a certificate',
+      );
   } catch (error) {
-    checker.violations.add(violationOf(error));
+    simulation.checker.violations.add(violationOf(error));
   }
+  const { checker, decisions } = simulation;
   return {
-    violations: [...checker.violations],
+    violations: [...new Set([...first.checker.violations, ...checker.violations])],
     facts: {
       'a second attempt': attempt > 2,
       'a crash and restart': [...simulation.hosts.values()].some((host) => host.crashes > 0),
       'a torn log': [...simulation.hosts.values()].some((host) => host.tornWrites > 0),
       'a vote bound by a lock': checker.overruled,
       'a certificate that only Byzantine banks had': hidden,
+      'a change of manifest while only Byzantine banks had the certificate': isHiddenAtChange,
       'a changed vote proven': [...decisions.values()].some(({ result }) => result.proofs.length > 0),
     },
   };

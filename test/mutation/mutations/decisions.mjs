@@ -277,7 +277,11 @@ export const decisions = [
     fault: 'votes on a second subject under one id',
     guarantee: 'equivocation: one id is certified for two questions',
     edits: [
-      { file: 'replication/node/decision-host.ts', find: '!known && bound.length > 0', replace: 'false' },
+      {
+        file: 'replication/node/decision-host.ts',
+        find: 'isFirstVote && bound.some((other) => other !== known)',
+        replace: 'false',
+      },
     ],
     campaign: 'decision-host',
     attack: 'a restarted bank repeats its vote, and signs no other',
@@ -369,5 +373,110 @@ export const decisions = [
     campaign: 'decision-host',
     attack: 'a flood of questions takes bounded memory and no disk, and displaces only its own',
     alarm: /^disk:/,
+  },
+  {
+    name: 'decision-earlier-lock-ignored',
+    fault: 'ignores the lock of an earlier manifest',
+    guarantee: 'agreement: two manifests certify opposite outcomes',
+    edits: [
+      {
+        file: 'replication/core/decisions/decision.ts',
+        find: 'this.#inheritance.choice ?? choice',
+        replace: 'choice',
+      },
+    ],
+    campaign: 'decisions',
+    settings: { banks: 4, rounds: 3, adversaries: ['hoard'], attempts: 2, crash: 0, change: 'add' },
+    alarm: /^agreement:/,
+  },
+  {
+    name: 'decision-vote-not-repeated',
+    fault: 'does not repeat its vote under a new manifest',
+    guarantee: 'termination: an open question loses its votes',
+    edits: [
+      {
+        file: 'replication/core/decisions/decision.ts',
+        find: 'isNewManifest && !this.#certificate',
+        replace: 'false',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'an open question keeps its votes through a new manifest, a failed write, and a bank that sleeps',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'decision-earlier-certificate-not-final',
+    fault: 'takes the certificate of an earlier manifest for a lock',
+    guarantee: 'finality: a decided question is open again',
+    edits: [
+      {
+        file: 'replication/core/decisions/decision.ts',
+        find: 'this.#certificate || !hasCertificate(record)',
+        replace: 'true',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a certificate stays final under its own manifest, and reaches a newcomer',
+    alarm: /^finality:/,
+  },
+  {
+    name: 'decision-earlier-lock-not-logged',
+    fault: 'keeps the lock of an earlier manifest only in memory',
+    guarantee: 'durability: a restart frees a newcomer from the lock',
+    edits: [
+      {
+        file: 'replication/core/decisions/decision.ts',
+        find: 'this.#outbox.persist(record.context.encode({ quorum }));',
+        replace: '',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'an earlier lock binds a newcomer for good, and does not let a bank with a lost log vote blindly',
+    alarm: /^durability:/,
+  },
+  {
+    name: 'decision-host-lock-passes-for-vote',
+    fault: 'votes after a lost log on any question that it knows',
+    guarantee: 'equivocation: an honest bank is proven faulty',
+    edits: [
+      {
+        file: 'replication/node/decision-host.ts',
+        find: 'isFirstVote && this.#isLost',
+        replace: '!known && this.#isLost',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'an earlier lock binds a newcomer for good, and does not let a bank with a lost log vote blindly',
+    alarm: /^equivocation:/,
+  },
+  {
+    name: 'decision-overlap-assumed',
+    fault: 'assumes that the quorums of any two manifests overlap',
+    guarantee: 'silence: opposite outcomes go unreported',
+    edits: [
+      {
+        file: 'replication/core/decisions/inheritance.ts',
+        find: 'quorumsOverlap(record.context, each)',
+        replace: 'true',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a certificate against an earlier lock is contested if the quorums need not overlap',
+    alarm: /^silence:/,
+  },
+  {
+    name: 'decision-retired-keys-trusted',
+    fault: 'accepts a quorum of retired keys from f members',
+    guarantee: 'forgery: former members decide a question',
+    edits: [
+      {
+        file: 'replication/core/decisions/inheritance.ts',
+        find: '<= this.current.committee.faults',
+        replace: '< this.current.committee.faults',
+      },
+    ],
+    campaign: 'decision-host',
+    attack: 'a certificate of retired keys counts only if f + 1 members send it',
+    alarm: /^forgery:/,
   },
 ];

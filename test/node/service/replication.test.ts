@@ -311,7 +311,8 @@ describe('a node with replication', () => {
     await world.said(BANKS, 'manifest changed', from);
     await world.said(BANKS, 'in service', from);
     expect(verifyDecision(MANIFEST, (await api.request(path)).body).outcome).toBe('approved');
-    expect(refusal(await api.post('/decisions', FEE))).toBe('409 DECISION_ID_USED');
+    expect((await api.post('/decisions', { ...FEE, choice: 'reject' })).body.outcome).toBe('approved');
+    expect(refusal(await api.post('/decisions', { ...FEE, subject: 'Other' }))).toBe('409 DECISION_ID_USED');
     expect((await api.post('/decisions', { ...FEE, id: 'next' })).status).toBe(200);
   });
 
@@ -334,7 +335,7 @@ describe('a node with replication', () => {
     await world.start(['a'], { log: 'new' });
     await world.apis.a!.post('/decisions', FEE);
     await world.halt();
-    if (cause === 'a missing file') rmSync(world.at('a/state/from-0/decisions/log'));
+    if (cause === 'a missing file') rmSync(world.at('a/state/decisions/log'));
     await world.start(['a'], cause === '--log lost' ? { log: 'lost' } : {});
     expect(refusal(await world.apis.a!.post('/decisions', FEE))).toBe('409 DECISION_VOTES_LOST');
   });

@@ -1,6 +1,7 @@
 /** The properties of `DecisionHost`, as scripts that both its test file and the mutation tests run. */
 
 import { ok, deepStrictEqual as same } from 'node:assert';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import type { Clock } from '../../../src/host/clock.js';
 import { verifyDecision } from '../../../src/replication/core/decisions/document.js';
 import { raftRule } from '../../../src/replication/core/decisions/terms.js';
@@ -14,7 +15,9 @@ import {
 import { Disk, systemError } from '../../host/storage/disk.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
-const { manifest, secrets, suite } = await consortium(4, 1);
+const { manifest } = await consortium(4, 1);
+const { manifest: FIVE } = await consortium(5, 1);
+const { manifest: EIGHT, secrets, suite } = await consortium(8, 1);
 const APPROVE: VoteOptions = { id: 'fee', subject: 'Raise the fee', choice: 'approve' };
 
 /** Returns the code with which a call fails, or `done`. */
@@ -24,12 +27,14 @@ const endOf = (call: Promise<unknown>): Promise<string> =>
     (error) => error.code,
   );
 
-/** Four decision hosts with disks in memory, on a clock that the script advances. */
+/** Decision hosts with disks in memory, on a clock that the script advances. */
 class Banks {
   readonly hosts: DecisionHost[] = [];
   readonly disks = secrets.map(() => new Disk());
   /** The number of messages that each bank has sent. */
   readonly sent = secrets.map(() => 0);
+  /** The number of further messages of each bank that arrive. */
+  readonly delivers = secrets.map(() => Number.POSITIVE_INFINITY);
   readonly failures: unknown[] = [];
   readonly refusedFrom: number[] = [];
   readonly receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
@@ -58,7 +63,7 @@ class Banks {
         start: (receive) => void this.receivers.set(index, receive),
         send: (to, bytes) => {
           this.sent[index]!++;
-          this.receivers.get(to)?.(index, bytes);
+          if (this.delivers[index]!-- > 0) this.receivers.get(to)?.(index, bytes);
         },
         stop: () => void this.receivers.delete(index),
       },
@@ -67,6 +72,22 @@ class Banks {
       ...options,
     });
     return this.hosts[index];
+  }
+
+  /** Stops all hosts, and starts some under the last of the manifests that follow the first one. */
+  async changeTo(successors: readonly Manifest[], banks: readonly number[]): Promise<void> {
+    for (const host of this.hosts) await host?.close();
+    const predecessors = [manifest, ...successors.slice(0, -1)];
+    for (const bank of banks)
+      await this.open(bank, { manifest: successors.at(-1)!, predecessors, log: 'init' });
+    await this.pass(2 * ROTATION_MS);
+  }
+
+  /** Lets only bank 2 get a certificate, by dropping what it sends after two rounds. Banks 0 and 1 hold the lock. */
+  async hideCertificate(): Promise<void> {
+    this.delivers[2] = 2 * (manifest.size - 1);
+    await this.vote([0, 1, 2]);
+    same([await this.outcome(0), await this.outcome(2)], ['pending', 'approved']);
   }
 
   async vote(banks: readonly number[], ballot = APPROVE): Promise<void> {
@@ -79,7 +100,7 @@ class Banks {
     let before: string;
     do {
       before = this.sent.join();
-      for (const host of this.hosts) await host.settled();
+      for (const host of this.hosts) await host?.settled();
     } while (before !== this.sent.join());
   }
 
@@ -201,6 +222,74 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
     same([banks.refusedFrom, banks.failures], [[3, 3, 3, 2, 2, 2], []]);
   },
 
+  async 'an open question keeps its votes through a new manifest, a failed write, and a bank that sleeps'(
+    banks,
+  ) {
+    await banks.vote([0, 1]);
+    await banks.hosts[0]!.close();
+    await banks.open(0, { manifest: FIVE, predecessors: [manifest] });
+    banks.disks[0]!.fault = (operation) => {
+      if (operation === 'write') throw systemError('ENOSPC');
+    };
+    await banks.settle();
+    same(banks.failures.length, 1, 'termination: the vote is not repeated under the new manifest');
+    banks.disks[0]!.fault = () => {};
+    await banks.changeTo([FIVE], [0, 2, 3, 4]);
+    await banks.vote([2, 4]);
+    same(await banks.outcome(4), 'pending');
+    await banks.changeTo([FIVE], [0, 1, 2, 3, 4]);
+    same(verifyDecision(FIVE, await banks.hosts[3]!.decided(APPROVE.id)).outcome, 'approved');
+    same(await endOf(banks.open(0)), 'DECISION_LOG_INVALID', 'a bank returned to an earlier manifest');
+  },
+
+  async 'a certificate stays final under its own manifest, and reaches a newcomer'(banks) {
+    await banks.vote([0, 1, 2]);
+    await banks.changeTo([FIVE], [0, 4]);
+    await banks.vote([4], { ...APPROVE, choice: 'reject' });
+    same(await banks.outcome(4), 'approved', 'finality: a newcomer votes on a decided question');
+    same(verifyDecision(manifest, await banks.hosts[4]!.decided(APPROVE.id)).outcome, 'approved');
+  },
+
+  async 'an earlier lock binds a newcomer for good, and does not let a bank with a lost log vote blindly'(
+    banks,
+  ) {
+    await banks.hideCertificate();
+    await banks.changeTo([FIVE], [0, 4]);
+    const lost = await banks.open(1, { manifest: FIVE, predecessors: [manifest], log: 'lost' });
+    await banks.pass(2 * ROTATION_MS);
+    same((await lost.get(APPROVE.id))?.lockedOn, 'approve');
+    same(await endOf(lost.vote(APPROVE)), 'DECISION_VOTES_LOST', 'equivocation: a lock passes for a vote');
+    await banks.changeTo([FIVE], [4]);
+    const { votes } = await banks.hosts[4]!.vote({ ...APPROVE, choice: 'reject' });
+    same(votes[0]!.choice, 'approve', 'durability: an inherited lock is forgotten');
+  },
+
+  async 'a certificate against an earlier lock is contested if the quorums need not overlap'(banks) {
+    await banks.hideCertificate();
+    await banks.changeTo([EIGHT], [3, 4, 5, 6, 7]);
+    await banks.vote([3, 4, 5, 6, 7], { ...APPROVE, choice: 'reject' });
+    same((await banks.hosts[4]!.get(APPROVE.id))?.isContested, false);
+    await banks.changeTo([EIGHT], [0, 4]);
+    for (const bank of [0, 4]) {
+      const result = await banks.hosts[bank]!.get(APPROVE.id);
+      same(
+        [result?.outcome, result?.isContested],
+        ['rejected', true],
+        'silence: two outcomes, and no warning',
+      );
+    }
+  },
+
+  async 'a certificate of retired keys counts only if f + 1 members send it'(banks) {
+    await banks.changeTo([EIGHT], [2, 3, 4, 5, 6, 7]);
+    await banks.vote([3, 4, 5, 6, 7]);
+    const successors = [EIGHT, (await consortium(4, 1, { name: 'again' })).manifest];
+    await banks.changeTo(successors, [0, 3]);
+    same(await banks.outcome(0), 'pending', 'forgery: one member and four former ones decide a question');
+    await banks.changeTo(successors, [0, 2, 3]);
+    same(await banks.outcome(0), 'approved');
+  },
+
   async 'a second host on one folder, and keys of another bank, are refused'(banks) {
     same(await endOf(banks.open(1, { fileSystem: banks.disks[0]! })), 'LOG_LOCKED');
     same(await endOf(banks.open(1, { secrets: secrets[2]! })), 'NODE_KEYS_MISMATCH');
@@ -210,6 +299,6 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
 /** Runs one script on four new hosts. It rejects if the property does not hold. */
 export async function attack(title: string): Promise<void> {
   const banks = new Banks();
-  for (const index of secrets.keys()) await banks.open(index, { log: 'new' });
+  for (const index of manifest.banks.keys()) await banks.open(index, { log: 'new' });
   await ATTACKS[title]!(banks);
 }

@@ -14,9 +14,11 @@ import type { StepEffects } from '../../../consortium/machine/effects.js';
 import { Outbox } from '../../../consortium/machine/effects.js';
 import { expectObject } from '../../../crypto/encoding/argument.js';
 import { refusalOf } from '../../../crypto/encoding/error.js';
+import { type EarlierRecord, hasCertificate, Inheritance } from './inheritance.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import {
   byzantineRule,
+  type DecisionCommittee,
   type DecisionVoter,
   decisionError,
   expectText,
@@ -58,6 +60,10 @@ export interface Decision {
   readonly digest: Uint8Array;
   /** The current state of the decision. */
   readonly result: DecisionResult;
+  /** Whether the bank holds a lock or a certificate of an earlier manifest. */
+  readonly hasInherited: boolean;
+  /** Returns whether a message belongs to this decision, under the manifest in force or an earlier one. */
+  isOwn(message: Uint8Array): boolean;
   /**
    * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
    * the certificate is ignored.
@@ -86,13 +92,11 @@ export function proposeDecision(voter: DecisionVoter, options: DecisionOptions):
   } = options;
   expectWithin('the timeout', timeoutMs, RESENDS, 2 ** 31 - 1);
   expectObject(rule, 'rule', 'threshold');
-  const terms = { id, subject, rule: rule.name, threshold: rule.threshold(voter.size, voter.faults), rounds };
-  return new DecisionMachine(
-    voter,
-    new DecisionContext(voter, Object.freeze(terms)),
-    timeoutMs / RESENDS,
-    log,
-  );
+  const contextOf = (committee: DecisionCommittee): DecisionContext => {
+    const threshold = rule.threshold(committee.size, committee.faults);
+    return new DecisionContext(committee, Object.freeze({ id, subject, rule: rule.name, threshold, rounds }));
+  };
+  return new DecisionMachine(voter, contextOf, timeoutMs / RESENDS, log);
 }
 
 /** Returns the outcome that a certificate proves. */
@@ -104,6 +108,7 @@ class DecisionMachine implements Decision {
   readonly #voter: DecisionVoter;
   readonly #context: DecisionContext;
   readonly #votes: VoteStore;
+  readonly #inheritance: Inheritance;
   readonly #resendMs: number;
   /** The banks that were sent the certificate since the timer last expired. */
   readonly #answered = new Set<number>();
@@ -113,35 +118,59 @@ class DecisionMachine implements Decision {
   /** The quorum of votes behind the current lock. */
   #lock: readonly DecisionVote[] = [];
   #certificate: readonly DecisionVote[] | null = null;
+  /** The record that holds the certificate, if that is of an earlier manifest. */
+  #certifiedEarlier: EarlierRecord | null = null;
+  #isContestReported = false;
   #resends = 0;
   #invited = 0;
   #reportedOutcome: DecisionOutcome = 'pending';
   readonly #outbox = new Outbox<DecisionOutput>();
 
-  constructor(voter: DecisionVoter, context: DecisionContext, resendMs: number, log: readonly Uint8Array[]) {
+  constructor(
+    voter: DecisionVoter,
+    contextOf: (committee: DecisionCommittee) => DecisionContext,
+    resendMs: number,
+    log: readonly Uint8Array[],
+  ) {
+    const context = contextOf(voter);
+    this.#inheritance = new Inheritance(context, (voter.predecessors ?? []).map(contextOf));
     this.digest = context.digest.slice();
     this.#voter = voter;
     this.#context = context;
     this.#resendMs = resendMs;
     this.#votes = new VoteStore(voter.size);
     for (const [i, entry] of log.entries()) {
-      const refusal = refusalOf(() => this.#restore(context.decode(entry)));
+      const earlier = this.#inheritance.recordOf(entry);
+      const refusal = refusalOf(() =>
+        earlier ? this.#restoreEarlier(earlier, entry) : this.#restore(context.decode(entry)),
+      );
       if (refusal) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
     }
   }
 
+  get hasInherited(): boolean {
+    return this.#inheritance.held.length > 0;
+  }
+
+  isOwn(message: Uint8Array): boolean {
+    return this.#context.isOwn(message) || this.#inheritance.recordOf(message) !== undefined;
+  }
+
   get result(): DecisionResult {
-    const { terms } = this.#context;
-    const proofs = [...this.#votes.proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
+    const earlier = this.#certifiedEarlier;
+    const { terms, committee } = this.#finalContext;
+    const proofs = [...(earlier ?? this.#votes).proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
     return {
+      consortiumId: committee.consortiumId,
+      isContested: this.#isContested,
       terms,
       outcome: this.#outcome(),
-      attempt: this.#state.attempt,
-      votes: this.#votes.counted(),
-      lockedOn: this.#state.lock?.choice ?? null,
+      attempt: this.#state.attempt || (this.#inheritance.lastVote?.attempt ?? 0),
+      votes: earlier?.quorum ?? this.#votes.counted(),
+      lockedOn: this.#state.lock?.choice ?? this.#inheritance.choice ?? null,
       certificate: this.#certificate,
       proofs,
-      ...guaranteeOf(this.#voter, terms.threshold, proofs.length),
+      ...guaranteeOf(committee, terms.threshold, proofs.length),
     };
   }
 
@@ -151,13 +180,54 @@ class DecisionMachine implements Decision {
     if (input.type === 'vote') this.#vote(input);
     else if (input.type === 'message') this.#receive(input.from, input.bytes);
     else if (input.type === 'timer') this.#onTimer(input.id);
-    else if (input.type === 'resume') this.#resend();
+    else if (input.type === 'resume') this.#resume();
     else decisionError('DECISION_INVALID', 'an input must be a vote, a message, a timer or resume');
     if (!this.#certificate) this.#advance();
     const outcome = this.#outcome();
     if (outcome !== this.#reportedOutcome) this.#outbox.output({ type: 'outcome', outcome });
     this.#reportedOutcome = outcome;
+    if (!this.#isContestReported && this.#isContested) {
+      this.#isContestReported = true;
+      this.#outbox.output({ type: 'contested' });
+    }
     return this.#outbox.take();
+  }
+
+  /** The context of the certificate, or of the manifest in force if there is none yet. */
+  get #finalContext(): DecisionContext {
+    return this.#certifiedEarlier?.context ?? this.#context;
+  }
+
+  get #isContested(): boolean {
+    const choice = this.#certificate?.[0]?.choice;
+    return choice !== undefined && this.#inheritance.contests(this.#finalContext, choice);
+  }
+
+  #resume(): void {
+    const { lastVote } = this.#inheritance;
+    const isNewManifest = lastVote && this.#state.attempt === 0;
+    if (isNewManifest && !this.#certificate) this.#vote({ ...lastVote, type: 'vote' });
+    else this.#resend();
+  }
+
+  #restoreEarlier(record: EarlierRecord, entry: Uint8Array): void {
+    const { votes, quorum, proofs } = record.context.decode(entry);
+    for (const vote of votes) {
+      record.context.checkVote(vote);
+      this.#inheritance.lastVote = vote;
+    }
+    record.proofs.push(...proofs);
+    this.#inherit(record, quorum, null);
+  }
+
+  /** Adopts a lock or certificate of an earlier manifest. A certificate stays final under its own manifest. */
+  #inherit(record: EarlierRecord, quorum: readonly DecisionVote[], from: number | null): void {
+    if (!this.#inheritance.adopt(record, quorum, from)) return;
+    this.#outbox.persist(record.context.encode({ quorum }));
+    if (this.#certificate || !hasCertificate(record)) return;
+    this.#certificate = quorum;
+    this.#certifiedEarlier = record;
+    this.#resend();
   }
 
   #restore({ votes, quorum, proofs }: DecisionMessage): void {
@@ -187,14 +257,13 @@ class DecisionMachine implements Decision {
     if (!DECISION_CHOICES.includes(choice))
       decisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
     if (this.#certificate) return;
-    const next = enterAttempt(this.#state, attempt, choice);
+    const next = enterAttempt(this.#state, attempt, this.#inheritance.choice ?? choice);
     if (!next)
       decisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
+    const origin = next.lock ? `attempt ${next.lock.attempt}` : 'an earlier manifest';
     this.#sign(
       next,
-      next.choice === choice
-        ? reason
-        : `bound by the quorum of attempt ${next.lock?.attempt}; own opinion: ${choice}`,
+      next.choice === choice ? reason : `bound by the quorum of ${origin}; own opinion: ${choice}`,
     );
     this.#resends = 0;
     this.#resend();
@@ -217,6 +286,11 @@ class DecisionMachine implements Decision {
   #receive(from: number, bytes: Uint8Array): void {
     expectWithin('the sender', from, 0, this.#voter.size - 1);
     const refusal = refusalOf(() => {
+      const earlier = this.#inheritance.recordOf(bytes);
+      if (earlier) {
+        this.#inherit(earlier, earlier.context.decode(bytes).quorum, from);
+        return;
+      }
       const { votes, quorum, proofs } = this.#context.decode(bytes);
       this.#takeProofs(proofs);
       this.#takeVotes(votes);
@@ -323,7 +397,7 @@ class DecisionMachine implements Decision {
     if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
     if (this.#answered.size === 0) this.#setTimer();
     this.#answered.add(to);
-    this.#outbox.send(to, this.#context.encode({ quorum: this.#certificate }));
+    this.#outbox.send(to, this.#finalContext.encode({ quorum: this.#certificate }));
   }
 
   #onTimer(id: string): void {
@@ -336,8 +410,9 @@ class DecisionMachine implements Decision {
   }
 
   #resend(): void {
+    for (const { context, quorum } of this.#inheritance.held) this.#broadcast({ quorum }, context);
     if (this.#certificate) {
-      this.#broadcast({ quorum: this.#certificate });
+      if (!this.#certifiedEarlier) this.#broadcast({ quorum: this.#certificate });
       for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
       this.#setTimer();
     } else if (this.#state.attempt > 0) {
@@ -373,8 +448,8 @@ class DecisionMachine implements Decision {
     this.#outbox.persist(this.#context.encode(parts));
   }
 
-  #broadcast(parts: Partial<DecisionMessage>): void {
-    const bytes = this.#context.encode(parts);
+  #broadcast(parts: Partial<DecisionMessage>, context = this.#context): void {
+    const bytes = context.encode(parts);
     for (let to = 0; to < this.#voter.size; to++) if (to !== this.#voter.bank) this.#outbox.send(to, bytes);
   }
 }

@@ -42,6 +42,8 @@ export interface DecisionCommittee {
   readonly size: number;
   /** The number of tolerated faults, f, with n ≥ 3f + 1. */
   readonly faults: number;
+  /** The banks' names and public keys, by which they are recognised in other manifests. */
+  readonly banks: readonly { readonly id: string; readonly identity: Uint8Array }[];
   /**
    * Returns whether the bank signed the statement. Returns false for an unknown bank or malformed input, and
    * never throws.
@@ -53,6 +55,8 @@ export interface DecisionCommittee {
 export interface DecisionVoter extends DecisionCommittee {
   /** The bank's index. */
   readonly bank: number;
+  /** The committees of the earlier manifests, oldest first. */
+  readonly predecessors?: readonly DecisionCommittee[];
   /** Returns the bank's 64-byte signature over the statement. */
   sign(statement: Uint8Array): Uint8Array;
 }
@@ -61,7 +65,7 @@ export interface DecisionVoter extends DecisionCommittee {
 export function committeeOf({ consortiumId, size, faults, banks }: Manifest): DecisionCommittee {
   const verify: DecisionCommittee['verify'] = (bank, statement, signature) =>
     bank < size && identity.verify(banks[bank]!.identity, hash('decision', statement), signature);
-  return { consortiumId, size, faults, verify };
+  return { consortiumId, size, faults, banks, verify };
 }
 
 /**

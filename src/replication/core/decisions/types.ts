@@ -50,7 +50,7 @@ export type DecisionInput =
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that the decision set has expired. */
   | { readonly type: 'timer'; readonly id: string }
-  /** Resends the bank's votes. Pass it once after restoring the decision from a log. */
+  /** Resends the bank's votes, and repeats that of an earlier manifest. Pass it first after restoring from a log. */
   | { readonly type: 'resume' };
 
 /**
@@ -71,6 +71,8 @@ export type DecisionOutput =
   | { readonly type: 'outcome'; readonly outcome: DecisionOutcome }
   /** At least f + 1 banks, and so an honest one, have reached this attempt. The host should vote in it. */
   | { readonly type: 'invited'; readonly attempt: number }
+  /** See {@link DecisionResult.isContested}. */
+  | { readonly type: 'contested' }
   /** A bank was proven faulty. */
   | { readonly type: 'faulty'; readonly bank: number; readonly proof: ChangedVote }
   /** A message was invalid. Its contents after the first invalid item were ignored. */
@@ -97,6 +99,13 @@ export interface DecisionRecord {
  * @experimental
  */
 export interface DecisionResult extends DecisionRecord, DecisionGuarantee {
+  /** The id of the manifest to which the terms and bank indices refer: the certificate's, else the one in force. */
+  readonly consortiumId: Uint8Array;
+  /**
+   * Whether another manifest has certified the opposite outcome, or may have. That can happen only if at least two
+   * banks joined or left while the question was open. People must then settle the question.
+   */
+  readonly isContested: boolean;
   /** The outcome, which is final only with a certificate. */
   readonly outcome: DecisionOutcome;
   /** The last attempt in which this bank voted, or 0. */

@@ -132,6 +132,11 @@ export class DecisionContext {
     return encode(messageCodec, { decision: this.digest, votes: [], quorum: [], proofs: [], ...parts });
   }
 
+  /** Returns whether a message or a log entry starts with this decision's digest. */
+  isOwn(bytes: Uint8Array): boolean {
+    return equalBytes(bytes.subarray(0, this.digest.length), this.digest);
+  }
+
   /** Decodes a message of this decision without verifying its signatures. */
   decode(bytes: Uint8Array): DecisionMessage {
     const message = decode(messageCodec, bytes);

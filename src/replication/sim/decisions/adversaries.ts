@@ -49,6 +49,7 @@ export class ByzantineVoters {
   /** Returns a Byzantine node that responds to each bank's latest vote. */
   node(voter: DecisionVoter, adversary: DecisionAdversary): SimNode {
     const message = (to: number, bytes: Uint8Array): NodeEffects => {
+      if (!this.context.isOwn(bytes)) return NO_EFFECTS;
       const vote = this.context.decode(bytes).votes.findLast(({ bank }) => bank === to);
       return vote
         ? { send: this.#answer(voter, adversary, vote).map((bytes) => ({ to, bytes })), timers: [] }

@@ -17,15 +17,20 @@ export class DecisionChecker {
   readonly #opinions = new Map<string, DecisionChoice>();
   readonly #choices = new Map<string, DecisionChoice>();
   /** For each choice, the last attempt (try at the decision) in which a certificate could be assembled. */
-  readonly #certifiable = new Map<DecisionChoice, number>();
+  readonly #certifiable: Map<DecisionChoice, number>;
   readonly #final = new Map<number, DecisionOutcome>();
-  #attempts = 0;
+  #attempts: number;
 
   constructor(
     readonly terms: DecisionTerms,
     readonly size: number,
     readonly byzantine: ReadonlySet<number>,
-  ) {}
+    /** The checker of the previous manifest, whose certificates still count. */
+    private readonly previous?: DecisionChecker,
+  ) {
+    this.#certifiable = new Map(previous ? previous.#certifiable : []);
+    this.#attempts = previous ? previous.#attempts : 0;
+  }
 
   /** Whether Byzantine banks could assemble a certificate that no honest bank has. */
   get isHidden(): boolean {
@@ -63,8 +68,16 @@ export class DecisionChecker {
   onOutput(bank: number, output: DecisionOutput): void {
     if (output.type === 'invited' && output.attempt > this.#attempts)
       this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
+    if (output.type === 'contested') this.violations.add(`contest: bank ${bank} doubts its certificate`);
     if (output.type === 'refused' && !this.byzantine.has(output.from))
       this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
+  }
+
+  /** Checks the outcome of an honest bank whose certificate is of an earlier manifest. */
+  onInherited(bank: number, outcome: DecisionOutcome): void {
+    const choices = this.previous ? [...this.previous.#certifiable.keys()] : [];
+    if (!choices.includes(outcome === 'approved' ? 'approve' : 'reject'))
+      this.violations.add(`certificate: bank ${bank} inherited ${outcome}, which no quorum signed`);
   }
 
   /** Checks an honest bank's current result. */
@@ -103,6 +116,6 @@ export class DecisionChecker {
         if (this.#opinions.get(`${bank}/${attempt}`) === choice) supporters++;
       if (supporters >= this.terms.threshold) return true;
     }
-    return false;
+    return this.previous ? this.previous.#wasWanted(choice) : false;
   }
 }

@@ -1,3 +1,4 @@
+import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import type { Random } from '../../../protocol/local/random.js';
 import {
   type Crash,
@@ -25,6 +26,8 @@ interface DecisionSimulationOptions {
    * The probability that a step which persists or sends ends in a crash, and the time at which crashes stop.
    */
   readonly crashes?: { readonly chance: number; readonly untilMs: number };
+  /** The simulation under the previous manifest. The banks that stay keep their logs. */
+  readonly previous?: DecisionSimulation | undefined;
 }
 
 /**
@@ -45,7 +48,12 @@ export class DecisionSimulation {
       ...terms,
       id: terms.id === 'other' ? 'another' : 'other',
     });
-    this.checker = new DecisionChecker(terms, voters.length, new Set(byzantine.keys()));
+    this.checker = new DecisionChecker(
+      terms,
+      voters.length,
+      new Set(byzantine.keys()),
+      options.previous?.checker,
+    );
     const coalition = new ByzantineVoters(
       new DecisionContext(voters[0]!, terms),
       voters.filter(({ bank }) => byzantine.has(bank)),
@@ -101,18 +109,26 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
     private readonly coalition: ByzantineVoters,
   ) {
     super({ peers: simulation.options.voters.length });
-    this.#open([]);
+    const before = voter.predecessors
+      ?.at(-1)
+      ?.banks.findIndex(({ id }) => id === voter.banks[voter.bank]!.id);
+    const host = simulation.options.previous?.hosts.get(before ?? -1);
+    const log = host?.log.recover() ?? [];
+    const lastVote = host ? host.#ownVotesIn(log).at(-1) : undefined;
+    if (lastVote) simulation.checker.onOpinion(voter.bank, lastVote.attempt, lastVote.choice);
+    this.log.append(log);
+    this.#open(log);
   }
 
   start(): NodeEffects {
-    return NO_EFFECTS;
+    return this.simulation.options.previous ? this.enqueue({ type: 'resume' }) : NO_EFFECTS;
   }
 
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
     const { checker } = this.simulation;
     this.#open(log);
     for (const vote of this.#ownVotesIn(log)) checker.onSigned(vote);
-    checker.onResult(this.voter.bank, this.#decision.result);
+    this.#checkResult();
     return this.enqueue({ type: 'resume' });
   }
 
@@ -135,7 +151,15 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
     for (const vote of [...this.#ownVotesIn(persist), ...sentVotes]) checker.onSigned(vote);
     for (const vote of sentVotes) this.coalition.observe(vote);
     for (const each of output) checker.onOutput(this.voter.bank, each);
-    if (output.length > 0) checker.onResult(this.voter.bank, this.#decision.result);
+    if (output.length > 0) this.#checkResult();
+  }
+
+  #checkResult(): void {
+    const { checker } = this.simulation;
+    const { bank, consortiumId } = this.voter;
+    const { result } = this.#decision;
+    if (equalBytes(result.consortiumId, consortiumId)) checker.onResult(bank, result);
+    else checker.onInherited(bank, result.outcome);
   }
 
   #open(log: readonly Uint8Array[]): void {
@@ -155,6 +179,7 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
 
   #ownVotesIn(messages: Iterable<Uint8Array>): DecisionVote[] {
     return [...messages]
+      .filter((bytes) => this.coalition.context.isOwn(bytes))
       .flatMap((bytes) => this.coalition.context.decode(bytes).votes)
       .filter((vote) => vote.bank === this.voter.bank);
   }

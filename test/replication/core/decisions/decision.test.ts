@@ -11,7 +11,7 @@ import {
 import type { DecisionAdversary } from '../../../../src/replication/sim/decisions/adversaries.js';
 import { DecisionSimulation } from '../../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../../src/sim/network/presets.js';
-import { simulatedVoters } from '../../../campaign/decisions/run.js';
+import { simulatedVoters } from '../../../campaign/decisions/voters.js';
 import { codeOf } from '../../../code-of.js';
 
 const QUESTION = { id: 'q', subject: 'whether' };
