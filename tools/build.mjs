@@ -14,6 +14,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, posix, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
+import { bundle } from './bundle.mjs';
 import { bundledPackages, licenceOf } from './licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '..');
@@ -101,6 +102,12 @@ async function emitJavaScript() {
   });
   await Promise.all(WITH_PACKAGES.map(emitWithPackages));
   removeStaleOutput('');
+  // Report pages embed these parts of Chart.js.
+  const charts = await bundle('tools/chart-library.js');
+  writeFileSync(
+    join(ROOT, 'dist/report/html/chart-library.js'),
+    `/*\n${charts.packages.map(licenceOf).join('\n')}*/\n${charts.text}`,
+  );
   // This import is dynamic because the bundler's script imports from dist/.
   await import('./playground/build.mjs');
 }

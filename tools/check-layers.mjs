@@ -31,12 +31,21 @@ const LAYERS = {
   node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],
   cli: [...CORE, 'host', 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
 };
-/** The places that present all jobs to a user. */
-const FRONT_ENDS = ['cli/', 'node/index.ts', 'node/bank/', 'node/jobs/', 'sim/index.ts'];
+/** The files that register the jobs, each with an entry of a list, a member or a re-export. */
+const REGISTRATIONS = [
+  'node/jobs/registry.ts',
+  'node/bank/running-bank.ts',
+  'node/bank/types.ts',
+  'cli/program.ts',
+  'cli/commands/verify.ts',
+  'cli/commands/receipt.ts',
+  'node/index.ts',
+  'sim/index.ts',
+];
 /** The jobs other than reconciliation, each with the places that may import its folder. */
 const JOB_USERS = {
-  matching: [...FRONT_ENDS, 'matching/', 'node/ledger/'],
-  replication: [...FRONT_ENDS, 'replication/', 'matching/'],
+  matching: [...REGISTRATIONS, 'matching/'],
+  replication: [...REGISTRATIONS, 'replication/', 'matching/'],
 };
 const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);
 /** The only browser-safe file that may look for the hash functions of Node.js. It must work without them. */
@@ -56,7 +65,7 @@ const PLATFORM_CALL =
 const GPL_PACKAGE = /^(snarkjs|circomlib|circomlibjs|circom2)(\/|$)/;
 const IMPORT = /^(?:import|export)( type)?\b[^;'"]*?(?:\bfrom )?'([^']+)';|\bimport\(\s*'([^']+)'/gm;
 
-/** Returns a file's layer. The folders `node`, `sim` and `report` of a job belong to the layers of those names. */
+/** Returns a file's layer. The folders `node`, `sim`, `cli` and `report` of a job belong to the layers of those names. */
 function layerOf(file) {
   const [top, part] = file.split('/');
   if (part === undefined) return 'root';

@@ -17,58 +17,22 @@ import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
-import { loadSqlite } from '../host/storage/sqlite.js';
 import { StateFile } from '../host/storage/state-file.js';
 import { inspectNode } from '../node/jobs/inspect.js';
-import { expectCanSucceed, genesisConfiguration, kindOf } from '../node/jobs/registry.js';
+import { expectCanSucceed, genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
 import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
-import {
-  address,
-  CheckedFile,
-  configSchema,
-  epochsSchema,
-  formatProblem,
-  hasLog,
-  parseHostPort,
-  replicationSchema,
-  storeFolder,
-  strictSection,
-} from '../node/service/config.js';
+import { address, CheckedFile, configSchema, epochsSchema, formatProblem, hasLog, parseHostPort, replicationSchema, storeFolder, strictSection } from '../node/service/config.js';
 import type { NodeSetup } from '../node/service/job.js';
-import {
-  type ConsortiumConfiguration,
-  configurationsUpTo,
-  epochsWith,
-  latestConfiguration,
-  nextConfiguration,
-  reconfigurationFile,
-} from '../node/service/reconfiguration.js';
+import { type ConsortiumConfiguration, configurationsUpTo, epochsWith, latestConfiguration, nextConfiguration, reconfigurationFile } from '../node/service/reconfiguration.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
-import {
-  admissionFile,
-  invitationDocument,
-  invitationFile,
-  readInvitation,
-} from '../node/setup/invitation.js';
-import {
-  changeName,
-  fingerprintOf,
-  type MembershipChange,
-  successorTerms,
-} from '../node/setup/membership.js';
-import {
-  exchangePartitions,
-  expectPortRanges,
-  partitionAddress,
-  partitionConfig,
-  partitionsFile,
-} from '../node/setup/partitions.js';
+import { admissionFile, invitationDocument, invitationFile, readInvitation } from '../node/setup/invitation.js';
+import { changeName, fingerprintOf, type MembershipChange, successorTerms } from '../node/setup/membership.js';
+import { exchangePartitions, expectPortRanges, partitionAddress, partitionConfig, partitionsFile } from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { BankStore } from '../node/storage/store.js';
-import { loadMachine, markReplicaNew } from '../replication/node/node-replication.js';
 import { consortiumLines, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { jsonText } from '../report/text/formats.js';
@@ -245,10 +209,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
   kindOf(schema).expectNodeTerms?.(terms, file);
   const machine = terms.replication?.machine && beside(terms.replication.machine);
-  if (machine) {
-    loadSqlite();
-    await loadMachine(machine);
-  }
+  for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
   if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
   if (!terms.schema && (terms.epochs || !terms.replication))
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
@@ -292,10 +253,7 @@ function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSch
 async function joinConsortium(flags: InitFlags & { readonly machine?: string }): Promise<void> {
   const bank = expectName(flags.bank, '--bank');
   const machine = flags.machine && resolve(flags.machine);
-  if (machine) {
-    loadSqlite();
-    await loadMachine(machine);
-  }
+  for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
   const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
   const folder = new NewNodeFolder(flags, exchange);
   const suite = defaultSuite(await loadBls());
@@ -487,8 +445,10 @@ class NewNodeFolder {
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
     await store.close();
     const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
-    if (isFirstAttempt) await kindOf(manifest.schema).createState?.(join(path, 'state'), manifest, bank);
-    if (isFirstAttempt && agreed.replication) markReplicaNew(join(path, 'state'));
+    if (isFirstAttempt) {
+      await kindOf(manifest.schema).createState?.(join(path, 'state'), manifest, bank);
+      for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
+    }
     for (const [i, { chain }] of later.entries())
       writeOnce(
         reconfigurationFile(join(path, 'successors'), chain.epoch),

@@ -1,6 +1,6 @@
 // The command line. This file has the table of commands and turns errors into exit codes. Each file in
 // `commands/` parses one command's options, calls the library and prints the result; the other files here are
-// shared by several commands.
+// shared by several commands. The commands of matching and replication are in those jobs' folders.
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { exitCodeOf, failureLine } from '../report/terminal/failure.js';
@@ -23,7 +23,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
   match: {
     summary: 'Match the records that parties have with each other.',
-    load: () => import('./commands/match.js'),
+    load: () => import('../matching/cli/match.js'),
   },
   check: {
     summary: 'Show how reconcile or match would read each file.',
@@ -43,11 +43,11 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
   decide: {
     summary: 'Simulate a vote among banks to approve or reject a question.',
-    load: () => import('./commands/decide.js'),
+    load: () => import('../replication/cli/decide.js'),
   },
   compare: {
     summary: 'Compare reconciliation and replication protocols under faults.',
-    load: () => import('./commands/compare.js'),
+    load: () => import('../replication/cli/compare.js'),
   },
   playground: {
     summary: 'Watch a simulated consortium under attack, in a browser.',

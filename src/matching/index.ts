@@ -16,6 +16,7 @@ export type {
   PassDefinition,
   ToleranceDefinition,
 } from '../data/schema/matching/definition.js';
+export { readyRules } from '../data/schema/matching/ready-rules.js';
 export {
   type Match,
   type MatchOptions,
@@ -26,6 +27,5 @@ export {
 } from './core/matcher/match.js';
 export type { MatchBreakKind } from './core/open-items.js';
 export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './core/period/seal.js';
-export { readyRules } from './core/ready-rules.js';
 export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './core/receipt.js';
 export type { MatchKind } from './core/types.js';

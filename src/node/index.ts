@@ -66,6 +66,7 @@ export type {
   RowChange,
 } from './bank/types.js';
 export type { TableChange } from './feeds/program-feed.js';
+export { openLedger } from './jobs/open-ledger.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -77,7 +78,6 @@ export type {
   LedgerSide,
   SignFunction,
 } from './ledger/contract.js';
-export { openLedger } from './ledger/ledger.js';
 export type { BankError } from './service/bank-error.js';
 export type { ConfigProblem } from './service/config.js';
 export type { LogFields, Logger } from './service/logger.js';

@@ -9,7 +9,7 @@ import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
-import { twoDesks } from '../node/ledger/matching-fixture.js';
+import { twoDesks } from '../matching/node/ledger-fixture.js';
 
 /** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
 async function openPage(ledger: Ledger, at: (name: string) => string) {
@@ -25,7 +25,7 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     token,
     monitor,
     panels: [
-      ledger.rules
+      ledger.effects
         ? periodsPanel(monitor, () => null)
         : epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
     ],

@@ -5,7 +5,13 @@ import { ROOT } from '../cli/built.js';
 it('only the operator’s server loads the HTTP packages, and it is imported on use', async () => {
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ['src/node/index.ts', 'src/node/temporal/index.ts', 'src/cli/commands/*.ts'],
+    entryPoints: [
+      'src/node/index.ts',
+      'src/node/temporal/index.ts',
+      'src/cli/commands/*.ts',
+      'src/matching/cli/*.ts',
+      'src/replication/cli/*.ts',
+    ],
     outdir: 'unwritten',
     bundle: true,
     splitting: true,

@@ -40,13 +40,13 @@ it('refuses a cycle of files', () => {
 it.each([
   ['data/a', 'data/b'],
   ['matching/core/a', 'matching/core/b'],
-  ['matching/node', 'node/bank'],
+  ['matching/node', 'node/jobs'],
 ])('refuses a cycle between the folders %s and %s, although no files form one', (first, second) => {
   const importOf = (from: string, to: string) => `import '${posix.relative(from, to)}/used.js';`;
   const files = {
-    [`${first}/user.ts`]: importOf(first, second),
+    [`${first}/registry.ts`]: importOf(first, second),
     [`${first}/used.ts`]: '',
-    [`${second}/user.ts`]: importOf(second, first),
+    [`${second}/registry.ts`]: importOf(second, first),
     [`${second}/used.ts`]: '',
   };
   expect(problemsIn(files)).toBe(`cycle: ${first} → ${second} → ${first}\n`);
@@ -55,7 +55,7 @@ it.each([
 it('lets the registration import a job, but not the service', () => {
   const importedBy = (file: string) =>
     problemsIn({ [file]: "import '../../matching/node/b.js';", 'matching/node/b.ts': '' });
-  expect(importedBy('node/jobs/a.ts')).toBe('');
+  expect(importedBy('node/jobs/registry.ts')).toBe('');
   expect(importedBy('node/service/a.ts')).toContain('must not know the job matching');
 });
 

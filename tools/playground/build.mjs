@@ -1,50 +1,24 @@
-// The last step of `npm run build`. Bundles the playground into dist/playground/index.html, which needs no other file, and the
-// parts of Chart.js that report pages embed into dist/report/html/chart-library.js.
+// The last step of `npm run build`. Bundles the playground into dist/playground/index.html, which needs no other file.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
 import { html } from '../../dist/report/html/html.js';
 import { DARK, LIGHT } from '../../dist/report/html/style.js';
+import { bundle } from '../bundle.mjs';
 import { importTypeScript } from '../import-typescript.mjs';
-import { bundledPackages, licenceOf } from '../licences.mjs';
+import { licenceOf } from '../licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const { BODY } = await importTypeScript(join(ROOT, 'tools/playground/page/markup.ts'));
 const MAX_COMPRESSED_BYTES = 1_500_000;
-
-/** Bundles an entry point for browsers. Returns its code, and the folders of the packages in it. */
-async function bundle(entry) {
-  const { outputFiles, metafile } = await build({
-    absWorkingDir: ROOT,
-    entryPoints: [entry],
-    bundle: true,
-    minify: true,
-    platform: 'browser',
-    format: 'iife',
-    target: 'es2023',
-    metafile: true,
-    write: false,
-    logLevel: 'error',
-  });
-  const [{ text }] = outputFiles;
-  assert(!/<\/?script|<\/style/i.test(text), `${entry} cannot be inlined in a page`);
-  return { text, packages: bundledPackages(metafile) };
-}
 
 const preformatted = (text) =>
   `<pre>${text
     .split('\n')
     .map((line) => html`${line}`.markup)
     .join('\n')}</pre>`;
-
-const charts = await bundle('tools/chart-library.js');
-writeFileSync(
-  join(ROOT, 'dist/report/html/chart-library.js'),
-  `/*\n${charts.packages.map(licenceOf).join('\n')}*/\n${charts.text}`,
-);
 
 const parts = await Promise.all(
   ['main.js', 'worker.js', 'style.css'].map((name) => bundle(`tools/playground/page/${name}`)),

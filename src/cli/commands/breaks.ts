@@ -4,6 +4,7 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
+import { createLedger } from '../../node/jobs/open-ledger.js';
 import { genesisConfiguration } from '../../node/jobs/registry.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node/ledger/export.js';
@@ -12,7 +13,7 @@ import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
 import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
-import { ledgerOf } from '../../node/reconciliation/result-writer.js';
+import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -119,7 +120,8 @@ async function open(flags: BreaksFlags) {
   const suite = defaultSuite(await loadBls());
   const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
   const current = latestConfiguration(genesis, config.successors, suite);
-  const ledger = await ledgerOf(config, current, suite).refresh();
+  const ledger = await createLedger(ledgerOptionsOf(config, current, suite));
+  await ledger.refresh();
   const unlock = { ...config.keys, ...flags };
   const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
     const keystore = keystoreFile(config, current);
@@ -145,10 +147,10 @@ const list: Action = async (flags) => {
   const { ledger } = await open(flags);
   const { epoch, unnamed, unit } = ledger;
   const breaks = selectBreaks(ledger, flags).filter((line) => flags.status || isCurrent(line));
-  const where = ledger.rules ? 'only in breaks.csv' : 'on keys that this bank may not know';
+  const where = ledger.effects ? 'only in breaks.csv' : 'on keys that this bank may not know';
   const names = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'] as const;
   if (!flags.json && breaks.length > 0) {
-    const columns = [...names, ledger.rules ? 'effect' : 'promise'].map((title) => ({
+    const columns = [...names, ledger.effects ? 'effect' : 'promise'].map((title) => ({
       title,
       align: 'left' as const,
       shrinks: title === 'key',
@@ -167,7 +169,7 @@ const list: Action = async (flags) => {
   printLines(flags, { version: 1, epoch, unnamed, breaks }, [
     epoch < 0
       ? `No ${unit} is sealed yet.`
-      : `After ${unit} ${epoch}: ${breaks.length} listed${ledger.rules && unnamed === 0 ? '' : `, and ${unnamed} more ${where}`}.`,
+      : `After ${unit} ${epoch}: ${breaks.length} listed${ledger.effects && unnamed === 0 ? '' : `, and ${unnamed} more ${where}`}.`,
   ]);
 };
 
@@ -181,7 +183,7 @@ const show: Action = async (flags, [id]) => {
     `Seen     ${ledger.unit}s ${line.first} to ${line.last}, age ${line.age}`,
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
-    ...(line.effect ? [`Amounts  ${ledger.totalsOf(line)}`] : []),
+    ...(line.effect ? [`Amounts  ${ledger.effects?.totalsOf(line)}`] : []),
     ...line.promises.map((each) => `Promise  ${promiseText(each)}`),
     ...acts.map((act) => `Signed   ${actionText(act, ledger.unit)}`),
   ]);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { type Command, Option } from 'commander';
+import type { Command, Option } from 'commander';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -8,7 +8,7 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { openBaseStore, TEMPORARY } from '../../host/storage/base-store.js';
-import { PROOFS_FILE } from '../../matching/report/proofs-file.js';
+import { MATCH_RECEIPTS } from '../../matching/cli/receipt.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { LIST_FILE, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { readSeal } from '../../protocol/seal/documents.js';
@@ -31,9 +31,19 @@ import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';
 import { readJson, sizeOfInput } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
-import { issueMatchReceipt } from '../match-receipt.js';
-import { repeated, wholeNumber } from '../options.js';
+import { repeated } from '../options.js';
 import { printLines } from '../output.js';
+
+type GivenFlags = Partial<ReceiptFlags> & Pick<ReceiptFlags, 'out'>;
+
+/** The receipts of a job other than reconciliation. */
+interface JobReceipts {
+  readonly option: Option;
+  /** Writes the receipt. Returns null if the job's option is not given. */
+  issue(folder: string, flags: GivenFlags): Promise<void> | null;
+}
+
+const JOB_RECEIPTS: readonly JobReceipts[] = [MATCH_RECEIPTS];
 
 /** `concordat receipt`: writes a proof of what a sealed result says about one key, or of one match. */
 export function define(command: Command): void {
@@ -43,15 +53,9 @@ export function define(command: Command): void {
       'the output of reconcile or export, a party’s folder from match, or a node’s folder of one epoch or period',
       'out',
     )
-    .option('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated)
-    .addOption(
-      new Option(
-        '--match <number>',
-        'instead of a key: the number of a match in the first column of matched.csv',
-      )
-        .argParser(wholeNumber(1))
-        .conflicts(['key', 'absent', 'node', 'oprfFrom', 'signers']),
-    )
+    .option('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated);
+  for (const { option } of JOB_RECEIPTS) command.addOption(option);
+  command
     .option('--manifest <file>', 'the manifest (default: manifest.json in the folder)')
     .option(
       '--absent',
@@ -65,14 +69,12 @@ export function define(command: Command): void {
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
     .option('--out <file>', 'where to write the receipt', 'receipt.json')
     .option('--json', 'print the receipt’s claim as JSON')
-    .action((folder: string, flags: Omit<ReceiptFlags, 'key'> & { key?: string[]; match?: number }) => {
-      if (flags.match !== undefined) return issueMatchReceipt(folder, flags.match, flags);
-      const key = flags.key ?? usageError('give --key for a reconciled table, or --match for matched rows');
-      if (existsSync(join(folder, PROOFS_FILE)))
-        usageError(
-          `${folder} holds matched rows, which have no key: give --match with a number from matched.csv`,
-        );
-      return issue(folder, { ...flags, key });
+    .action((folder: string, flags: GivenFlags) => {
+      for (const job of JOB_RECEIPTS) {
+        const issued = job.issue(folder, flags);
+        if (issued) return issued;
+      }
+      return issue(folder, { ...flags, key: flags.key ?? usageError('give --key') });
     });
 }
 

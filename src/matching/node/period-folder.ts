@@ -10,7 +10,6 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { readJsonAs } from '../../node/ledger/files.js';
 import { naturalNumber } from '../../node/ledger/observations.js';
-import { periodLedgerFiles } from '../../node/ledger/period-breaks.js';
 import { jsonText } from '../../report/text/formats.js';
 import type { OutputFiles } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
@@ -18,6 +17,7 @@ import type { OpenItems } from '../core/open-items.js';
 import { periodSealDocument } from '../core/period/seal.js';
 import type { PeriodEnd } from '../core/period/types.js';
 import { partyFiles } from '../report/party-files.js';
+import { periodLedgerFiles } from './period-breaks.js';
 import { ROWS_FILE, rowLines } from './rows-file.js';
 import type { ItemsHeader } from './store.js';
 

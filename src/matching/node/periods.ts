@@ -16,8 +16,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type Channel, encodeFrame } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
-import type { Ledger } from '../../node/ledger/ledger.js';
-import { ledgerOf } from '../../node/reconciliation/result-writer.js';
+import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import type { SessionDependencies } from '../../node/reconciliation/types.js';
 import type { NodeSetup } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
@@ -32,6 +31,7 @@ import type { PairInput } from '../core/types.js';
 import { type PeriodRows, readExport, readProgramRows } from './book-reader.js';
 import { MatchingHost } from './host.js';
 import { applyPeriod, type PeriodSummary, readPeriodSummary } from './period-folder.js';
+import { PeriodLedger } from './period-ledger.js';
 import { encodeRequest, PeriodRequests } from './requests.js';
 import { MatchingStore } from './store.js';
 
@@ -67,7 +67,7 @@ export class NodePeriods {
   readonly #manifest: Manifest;
   readonly #index: number;
   readonly #host: MatchingHost;
-  readonly #ledger: Ledger;
+  readonly #ledger: PeriodLedger;
   readonly #requests: PeriodRequests;
   /** The last period for which an honest bank is known to wait. */
   #invited = 0;
@@ -93,7 +93,7 @@ export class NodePeriods {
     const { manifest } = consortium;
     this.#manifest = manifest;
     this.#index = manifest.indexOf(config.bank);
-    this.#ledger = ledgerOf(config, consortium, suite);
+    this.#ledger = new PeriodLedger(ledgerOptionsOf(config, consortium, suite));
     this.#requests = new PeriodRequests(manifest.faults);
     const newest = epochFolders(config.results).at(-1);
     this.last = newest === undefined ? null : readPeriodSummary(newest);

@@ -7,9 +7,6 @@ import { loadSqlite } from '../../host/storage/sqlite.js';
 import type { ConsortiumRules, NewConsortium, Settings } from '../../node/service/consortium-rules.js';
 import { usageError } from '../../system/errors.js';
 
-/** Returns whether a schema is one for bilateral matching. */
-export const isMatching = ({ matching }: Schema): boolean => matching !== undefined;
-
 /**
  * Refuses a change of manifest from or to matching. Open items and the chain of pair results belong to one manifest.
  * @throws `USAGE_INVALID`
@@ -68,6 +65,7 @@ function expectMatchingSettings(settings: Settings, { schema, banks, spell }: Ne
 
 /** The rules of a consortium for bilateral matching. Many commands load them, so they import the stores only on use. */
 export const MATCHING_RULES: ConsortiumRules = {
+  isFor: ({ matching }) => matching !== undefined,
   unit: 'period',
   defaultProfile: 'shared',
   takesRecords: true,

@@ -7,10 +7,10 @@
  */
 
 import { BusinessCalendar, holidaysOf } from '../../data/schema/matching/calendars.js';
+import { NOSTRO_RULES } from '../../data/schema/matching/ready-rules.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { parseSchema } from '../../data/schema/schema-json.js';
 import type { Random } from '../../protocol/local/random.js';
-import { NOSTRO_RULES } from '../core/ready-rules.js';
 import type { BookRow } from '../core/types.js';
 
 /** The errors that a payment can have, each with its share of all errors in per cent. */

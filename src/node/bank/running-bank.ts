@@ -11,25 +11,24 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { KeystoreTerminal } from '../../host/keys/keystore.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
-import { MatchingJob } from '../../matching/node/job.js';
-import { nextPeriod, periodReceipt } from '../../matching/node/period-store.js';
+import { periodCalls } from '../../matching/node/period-calls.js';
 import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
-import { ReplicationJob } from '../../replication/node/job.js';
-import type { ReplicationAccess } from '../../replication/node/replication-api.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import { mkdirSync } from '../../system/files.js';
 import { monotonicTime } from '../../system/time.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import { inspectNode } from '../jobs/inspect.js';
+import { createLedger } from '../jobs/open-ledger.js';
 import { readToken } from '../operator/access.js';
 import type { OperatorServer } from '../operator/server.js';
-import { ReconciliationJob } from '../reconciliation/job.js';
-import { ledgerOf } from '../reconciliation/result-writer.js';
+import type { ReconciliationJob } from '../reconciliation/job.js';
+import { ledgerOptionsOf } from '../reconciliation/result-writer.js';
 import { MAX_SIGNATURE_WAIT_MS } from '../reconciliation/root-signature-collector.js';
 import { bankError } from '../service/bank-error.js';
 import { formatProblem, parseHostPort, storeFolder } from '../service/config.js';
+import { expectNumberOf, type HandleContext } from '../service/handle.js';
 import type { Job, NodeSetup } from '../service/job.js';
 import { errorFields, NodeLog } from '../service/logger.js';
 import { expectSchema } from '../service/records-function.js';
@@ -46,40 +45,22 @@ interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until' | 'cut' |
 
 type Argument<Method extends 'results' | 'receipt'> = Parameters<BankHandle[Method]>[0];
 
-function expectEpoch(name: string, epoch: unknown, min: number, what = 'an epoch'): void {
-  if (!Number.isSafeInteger(epoch) || (epoch as number) < min)
-    usageError(`${name} must be the number of ${what}`);
-}
-
 /** The implementation of {@link BankHandle}. */
 export class RunningBank implements BankHandle {
   /** Settles when the bank has stopped, with the result of `NodeService.run`. */
   outcome!: Promise<boolean>;
   closed!: Promise<void>;
-  readonly log: BankHandle['log'];
-  readonly decisions: BankHandle['decisions'];
-  readonly periods: BankHandle['periods'] = {
-    request: async ({ signal } = {}) => {
-      this.#expectPeriods();
-      return this.#request(signal);
-    },
-    results: ({ after, signal } = {}) => {
-      this.#expectPeriods();
-      if (after !== undefined) expectEpoch('after', after, -1, 'a period');
-      return this.#resultsAfter(
-        after,
-        (wanted) => nextPeriod(this.setup, wanted),
-        ({ period }) => period,
-        signal,
-      );
-    },
-    receipt: async ({ period, match }) => {
-      this.#expectPeriods();
-      expectEpoch('period', period, 1, 'a period');
-      expectEpoch('match', match, 1, 'a match');
-      return periodReceipt(this.setup, period, match);
-    },
+  readonly #context: HandleContext = {
+    setup: () => this.setup,
+    job: <T extends Job>(name: string) => this.#service.jobs.find((job): job is T => job.name === name),
+    expectOpen: () => this.#expectOpen(),
+    request: (signal) => this.#request(signal),
+    resultsAfter: this.#resultsAfter.bind(this),
   };
+  // The calls of the jobs other than reconciliation are registered here, and their types in `BankHandle`.
+  readonly log: BankHandle['log'] = logCalls(this.#context);
+  readonly decisions: BankHandle['decisions'] = decisionCalls(this.#context);
+  readonly periods: BankHandle['periods'] = periodCalls(this.#context);
   readonly #service: NodeService;
   readonly #results: ResultStore;
   readonly #log: NodeLog;
@@ -106,8 +87,6 @@ export class RunningBank implements BankHandle {
       onChange: () => this.#events.emit('change'),
     });
     this.#results = new ResultStore(setup, options.schema, () => this.#service.consortium);
-    this.log = logCalls(() => this.#replication());
-    this.decisions = decisionCalls(() => this.#replication());
   }
 
   /**
@@ -133,7 +112,7 @@ export class RunningBank implements BankHandle {
         options,
         command,
       );
-      if (rules && !bank.#job(ReconciliationJob))
+      if (rules && !bank.#context.job<ReconciliationJob>('reconciliation'))
         usageError('rules decide disputed keys of a shared table, and have no effect on matching');
       if (rules) expectRules(setup.consortium.manifest.schema, rules);
       await bank.#prepare();
@@ -161,7 +140,7 @@ export class RunningBank implements BankHandle {
 
   results({ after, signal }: NonNullable<Argument<'results'>> = {}): AsyncGenerator<EpochResult, void> {
     this.#expectEpochs();
-    if (after !== undefined) expectEpoch('after', after, -1);
+    if (after !== undefined) expectNumberOf('after', after, -1, 'an epoch');
     return this.#resultsAfter(
       after,
       (wanted) => this.#results.next(wanted),
@@ -184,20 +163,11 @@ export class RunningBank implements BankHandle {
     job.apply(changes, watermark);
   }
 
-  /** Returns the job of a class, if this bank runs it. The handle has the calls of all jobs. */
-  #job<T extends Job>(type: new (...parameters: never[]) => T): T | undefined {
-    return this.#service.jobs.find((job): job is T => job instanceof type);
-  }
-
   #expectEpochs(): ReconciliationJob {
     return (
-      this.#job(ReconciliationJob) ??
+      this.#context.job<ReconciliationJob>('reconciliation') ??
       usageError('a bank whose schema has "matching" runs no epochs: use bank.periods')
     );
-  }
-
-  #expectPeriods(): void {
-    if (!this.#job(MatchingJob)) usageError('bank.periods needs a schema with "matching"');
   }
 
   async #request(signal: AbortSignal | undefined): Promise<number> {
@@ -212,7 +182,7 @@ export class RunningBank implements BankHandle {
 
   async receipt({ epoch, key, absence = false, signal }: Argument<'receipt'>): Promise<ReceiptDocument> {
     const job = this.#expectEpochs();
-    expectEpoch('epoch', epoch, 0);
+    expectNumberOf('epoch', epoch, 0, 'an epoch');
     signal?.throwIfAborted();
     const keyTexts = this.#results.keyTexts(epoch, key);
     const giveUpAt = monotonicTime() + MAX_SIGNATURE_WAIT_MS;
@@ -277,7 +247,7 @@ export class RunningBank implements BankHandle {
       token: readToken(http.tokenFile),
       monitor: service.monitor,
       results,
-      ledger: ledgerOf(config, consortium, suite),
+      ledger: await createLedger(ledgerOptionsOf(config, consortium, suite)),
       render: (epoch, name) => this.#results.render(epoch, name),
       panels: service.panels,
       requestEpoch: () => service.request(),
@@ -354,15 +324,6 @@ export class RunningBank implements BankHandle {
     const end = this.#end;
     if (end?.isFailed) throw bankError({ code: 'BANK_CLOSED' }, 'the bank has failed', { cause: end.error });
     if (end || this.#isClosing) throw bankError({ code: 'BANK_CLOSED' }, 'the bank is closed');
-  }
-
-  #replication(): ReplicationAccess {
-    this.#expectOpen();
-    const replication = this.#job(ReplicationJob)?.access;
-    if (!replication) usageError('this bank has no "replication" in its configuration');
-    if (replication === 'unavailable')
-      throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');
-    return replication;
   }
 
   /** Passes an error to the program. An exception of its handler must not stop the bank. */

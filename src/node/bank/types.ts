@@ -12,7 +12,7 @@ import type { PeriodCalls } from '../../matching/node/period-types.js';
 import type { SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
 import type { DecisionsHandle } from '../../replication/node/open-decisions.js';
-import type { ReplicaHandle } from '../../replication/node/open-replica.js';
+import type { LogCalls } from '../../replication/node/open-replica.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import type { Logger } from '../service/logger.js';
 import type { RecordsRequest } from '../service/records-function.js';
@@ -213,13 +213,6 @@ export interface BankStatus {
   readonly problems: readonly string[];
 }
 
-/** The methods of `T`, each returning a promise. */
-type Asynchronous<T> = {
-  readonly [Name in keyof T]: T[Name] extends (...args: infer Arguments) => infer Result
-    ? (...args: Arguments) => Promise<Awaited<Result>>
-    : never;
-};
-
 /**
  * A running bank, as {@link openBank} returns it. Wherever a method takes a `signal`, aborting it ends only that
  * call, with the signal's reason.
@@ -294,10 +287,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * while the bank is out of service, and `BANK_CLOSED` once it is closing.
    * @experimental
    */
-  readonly log: Asynchronous<
-    Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
-      Pick<ReplicaHandle['state'], 'get' | 'scan'>
-  >;
+  readonly log: LogCalls;
   /**
    * The decisions, if the configuration has `replication`. They include those certified under earlier
    * manifests. The methods reject like those of `log`.

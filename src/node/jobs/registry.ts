@@ -5,61 +5,73 @@
 
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { isTable } from '../../data/schema/schema.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import { isMatching, MATCHING_RULES } from '../../matching/node/terms.js';
+import { MATCHING_RULES } from '../../matching/node/terms.js';
 import { LOG_RULES } from '../../replication/node/rules.js';
+import { usageError } from '../../system/errors.js';
+import type { LedgerOptions } from '../ledger/contract.js';
+import type { Ledger } from '../ledger/ledger.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
-import type { ConsortiumRules } from '../service/consortium-rules.js';
+import type { ConsortiumRules, SideJob } from '../service/consortium-rules.js';
 import type { Inspection } from '../service/inspection.js';
-import type { CreateJobs } from '../service/job.js';
+import type { CreateJobs, Job, JobContext } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 
 /** A kind of consortium: its rules, and the jobs of its nodes. */
 interface ConsortiumKind extends ConsortiumRules {
   /** Reports what the jobs lack in a node's configuration, and returns the function that creates them. */
   inspect(inspection: Inspection): Promise<CreateJobs>;
+  /** Creates the break ledger over the results of the main job. */
+  createLedger(options: LedgerOptions): Promise<Ledger>;
 }
 
-/** The kind that reconciles a table, and may also run the log and decisions. */
+/** The jobs that may run beside reconciliation. */
+const SIDE_JOBS: readonly (() => Promise<SideJob>)[] = [
+  async () => (await import('../../replication/node/inspect.js')).REPLICATION,
+];
+
+/** Imports the jobs that may run beside reconciliation. */
+export const sideJobs = (): Promise<SideJob[]> => Promise.all(SIDE_JOBS.map((load) => load()));
+
+/** The kind that reconciles a table, and may also run the side jobs. */
 export const TABLE: ConsortiumKind = {
   ...TABLE_RULES,
   async inspect(inspection) {
-    const { inspectReplication } = await import('../../replication/node/inspect.js');
-    const { inspectReconciliation } = await import('../reconciliation/inspect.js');
-    const replication = await inspectReplication(inspection);
-    const reconciliation = await inspectReconciliation(inspection);
-    return (context) => [reconciliation(context), replication(context)];
+    const { inspectReconciliation, inspectWithoutTable } = await import('../reconciliation/inspect.js');
+    const others: ((context: JobContext) => Job)[] = [];
+    for (const job of await sideJobs()) others.push(await job.inspect(inspection));
+    const main = this.takesRecords
+      ? await inspectReconciliation(inspection)
+      : inspectWithoutTable(inspection);
+    return (context) => [main(context), ...others.map((create) => create(context))];
+  },
+  async createLedger(options) {
+    const { EpochLedger } = await import('../ledger/epoch-ledger.js');
+    return new EpochLedger(options);
   },
 };
 
-/** The kind that only runs the log and decisions. It has the same jobs, because a successor may add a table. */
-const LOG: ConsortiumKind = {
-  ...LOG_RULES,
-  async inspect(inspection) {
-    const { inspectReplication } = await import('../../replication/node/inspect.js');
-    const { inspectWithoutTable } = await import('../reconciliation/inspect.js');
-    const replication = await inspectReplication(inspection);
-    const reconciliation = inspectWithoutTable(inspection);
-    return (context) => [reconciliation(context), replication(context)];
+const KINDS: readonly ConsortiumKind[] = [
+  TABLE,
+  // Bilateral matching runs the log with a state machine of its own.
+  {
+    ...MATCHING_RULES,
+    async inspect(inspection) {
+      const { inspectMatching } = await import('../../matching/node/inspect.js');
+      return inspectMatching(inspection);
+    },
+    async createLedger(options) {
+      const { PeriodLedger } = await import('../../matching/node/period-ledger.js');
+      return new PeriodLedger(options);
+    },
   },
-};
-
-/** The kind that matches bilaterally, and runs the log with a state machine of its own. */
-const MATCHING: ConsortiumKind = {
-  ...MATCHING_RULES,
-  async inspect(inspection) {
-    const { inspectMatching } = await import('../../matching/node/inspect.js');
-    return inspectMatching(inspection);
-  },
-};
+  // A consortium that only runs the log and decisions has the jobs of a table, because a successor may add one.
+  { ...TABLE, ...LOG_RULES },
+];
 
 /** Returns the kind of a consortium with this schema. */
-export function kindOf(schema: Schema): ConsortiumKind {
-  if (isMatching(schema)) return MATCHING;
-  if (!isTable(schema)) return LOG;
-  return TABLE;
-}
+export const kindOf = (schema: Schema): ConsortiumKind =>
+  KINDS.find((kind) => kind.isFor(schema)) ?? usageError('no job is registered for this kind of schema');
 
 /**
  * Checks that manifests with these schemas can take part in a reconfiguration.

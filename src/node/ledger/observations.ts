@@ -9,7 +9,6 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { rowDigests } from '../../data/sketch/numbered-claims.js';
-import { BREAK_KINDS } from '../../matching/core/open-items.js';
 import type { DraftHeader } from '../../protocol/draft/draft.js';
 import { draftCodec } from '../../protocol/draft/draft.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
@@ -37,7 +36,16 @@ export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
 export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
 /** The classes of breaks: those of an epoch, most urgent first, then those of matching. */
-export const BREAK_CLASSES = [...URGENCY, ...BREAK_KINDS, 'manual-match'] as const;
+export const BREAK_CLASSES = [
+  ...URGENCY,
+  'changed',
+  'with-differences',
+  'ambiguous',
+  'unpaired',
+  'unconfirmed',
+  'outside',
+  'manual-match',
+] as const;
 
 export const observationShape = v.object({
   /**

@@ -61,7 +61,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       if (wanted === 'promised') return line.promises.length > 0;
       return wanted === 'current' ? isCurrent(line) : line.status === wanted;
     });
-  const isMatching = ledger.rules !== null;
+  const isMatching = ledger.effects !== null;
   const unused = isMatching ? ['promised'] : ['approved', 'matched'];
   const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unused.includes(each));
   const chosen = query.get('status') ?? 'current';
@@ -116,7 +116,7 @@ function effectPart(ledger: Ledger, line: BreakRow): Html | '' {
   const { id, status, effect, together } = line;
   if (!effect || status === 'cleared') return '';
   const others = together.filter((other) => other !== id).flatMap((other) => sideTexts(ledger.row(other)));
-  return html`${others.length > 0 ? html`<h3>To be matched with</h3>${bulletList(others)}` : ''}<p><b>Amounts:</b> ${ledger.totalsOf(line) ?? ''}</p>${remark(EFFECT_NOTES[effect])}`;
+  return html`${others.length > 0 ? html`<h3>To be matched with</h3>${bulletList(others)}` : ''}<p><b>Amounts:</b> ${ledger.effects?.totalsOf(line) ?? ''}</p>${remark(EFFECT_NOTES[effect])}`;
 }
 
 /**
@@ -130,12 +130,13 @@ export function breakDialog(ledger: Ledger, id: string) {
     html`<label>${label} <select id="work-${name}">${values.map((value) => html`<option value="${value}">${value}</option>`)}</select></label>`;
   const button = (type: string, word: string) =>
     html`<button data-does="sign" value="${type}">${word}</button>`;
-  const { effects, partners } = line.proposal ? { effects: [], partners: [] } : ledger.choices(id);
+  const { effects, partners } =
+    line.proposal || !ledger.effects ? { effects: [], partners: [] } : ledger.effects.choices(id);
   const [lead = id] = line.together;
   let resolution = [
     select('reason', 'Reason', reasonsOf(ledger.manifest.schema)),
     ...effects.map((effect) => button(effect, `Propose ${effect}`)),
-    button('propose', ledger.rules ? 'Explain only' : 'Propose resolution'),
+    button('propose', ledger.effects ? 'Explain only' : 'Propose resolution'),
   ];
   if (line.proposal)
     resolution = [

@@ -25,8 +25,8 @@ import {
   temporaryBeside,
 } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
+import type { LedgerOptions } from '../ledger/contract.js';
 import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../ledger/files.js';
-import { Ledger } from '../ledger/ledger.js';
 import { LineHistory } from '../ledger/line-history.js';
 import {
   DRAFT_FILE,
@@ -360,12 +360,16 @@ export class ResultWriter {
   }
 }
 
-/** Creates the break ledger over a node's results. It follows reconfigurations. */
-export function ledgerOf(config: NodeConfig, known: ConsortiumConfiguration, suite: Suite): Ledger {
+/** Returns the options of the break ledger over a node's results. They follow reconfigurations. */
+export function ledgerOptionsOf(
+  config: NodeConfig,
+  known: ConsortiumConfiguration,
+  suite: Suite,
+): LedgerOptions {
   let latest = known;
   const manifestAt = (epoch: number) => {
     latest = latestConfiguration(latest, config.successors, suite);
     return configurationAt(latest, epoch).manifest;
   };
-  return new Ledger({ bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt });
+  return { bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt };
 }

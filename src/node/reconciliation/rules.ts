@@ -1,3 +1,4 @@
+import { isTable } from '../../data/schema/schema.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { followReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, usageError } from '../../system/errors.js';
@@ -5,6 +6,7 @@ import type { ConsortiumRules } from '../service/consortium-rules.js';
 
 /** The rules of a consortium that reconciles a table. Its manifest changes between two epochs. */
 export const TABLE_RULES: ConsortiumRules = {
+  isFor: (schema) => isTable(schema) && !schema.matching,
   unit: 'epoch',
   takesRecords: true,
   takesPartitions: true,

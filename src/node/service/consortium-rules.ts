@@ -4,6 +4,8 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../../consortium/manifest/proof-terms.js';
 import type { Schema } from '../../data/schema/schema-types.js';
+import type { Inspection } from './inspection.js';
+import type { Job, JobContext } from './job.js';
 import type { Succession } from './reconfiguration.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
@@ -50,6 +52,8 @@ interface NodeTerms {
 
 /** The rules of one kind of consortium. Each method that expects something throws `USAGE_INVALID`. */
 export interface ConsortiumRules {
+  /** Returns whether a consortium with this schema is of this kind. */
+  isFor(schema: Schema): boolean;
   /** The word for the work that yields one result, such as `epoch`. */
   readonly unit: string;
   readonly succession: Succession;
@@ -67,4 +71,14 @@ export interface ConsortiumRules {
   expectNodeTerms?(terms: NodeTerms, file: string): void;
   /** Creates the files that a new node needs in its state folder, beside the bank's store. */
   createState?(directory: string, manifest: Manifest, bank: string): Promise<void>;
+}
+
+/** The setup of a job that runs beside the main one, if a node's terms turn it on. */
+export interface SideJob {
+  /** Checks that a node could run the job with these terms, whose paths are resolved. */
+  expectNodeTerms(terms: NodeTerms): Promise<void>;
+  /** Creates the files that a new node needs in its state folder. */
+  createState(directory: string, terms: NodeTerms): void;
+  /** Reports what the job lacks in a node's configuration, and returns the function that creates it. */
+  inspect(inspection: Inspection): Promise<(context: JobContext) => Job>;
 }

@@ -1,4 +1,5 @@
 import { loadSqlite } from '../../host/storage/sqlite.js';
+import type { SideJob } from '../../node/service/consortium-rules.js';
 import {
   type CheckedConfig,
   type Inspection,
@@ -7,13 +8,29 @@ import {
 } from '../../node/service/inspection.js';
 import type { Job, JobContext } from '../../node/service/job.js';
 import { ReplicationJob } from './job.js';
-import { expectReplicaNotTruncated, hasReplica, loadMachine, replicaFile } from './node-replication.js';
+import {
+  expectReplicaNotTruncated,
+  hasReplica,
+  loadMachine,
+  markReplicaNew,
+  replicaFile,
+} from './node-replication.js';
+
+/** The setup of the log and the decisions. */
+export const REPLICATION: SideJob = {
+  async expectNodeTerms({ replication }) {
+    if (!replication?.machine) return;
+    loadSqlite();
+    await loadMachine(replication.machine);
+  },
+  createState(directory, { replication }) {
+    if (replication) markReplicaNew(directory);
+  },
+  inspect: inspectReplication,
+};
 
 /** Checks the `replication` section, and returns the function that creates the job. */
-export async function inspectReplication({
-  checked,
-  options,
-}: Inspection): Promise<(context: JobContext) => Job> {
+async function inspectReplication({ checked, options }: Inspection): Promise<(context: JobContext) => Job> {
   const file = checked.valid.replication?.machine;
   if (!file) return (context) => new ReplicationJob(context, undefined);
   await checked.check('replication', loadSqlite);

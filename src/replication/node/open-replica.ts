@@ -277,3 +277,13 @@ function eventOf(output: ReplicaOutput, { banks }: Manifest): ReplicaEvent | nul
       return null;
   }
 }
+
+/** The methods of a replica and of its state that a bank has, each of which returns a promise. */
+export type LogCalls<
+  Calls = Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
+    Pick<ReplicaHandle['state'], 'get' | 'scan'>,
+> = {
+  readonly [Name in keyof Calls]: Calls[Name] extends (...args: infer Arguments) => infer Result
+    ? (...args: Arguments) => Promise<Awaited<Result>>
+    : never;
+};

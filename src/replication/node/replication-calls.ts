@@ -4,28 +4,29 @@
  */
 
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { bankError } from '../../node/service/bank-error.js';
+import type { HandleContext } from '../../node/service/handle.js';
 import { TICK_MS } from '../../node/service/schedule.js';
+import { usageError } from '../../system/errors.js';
 import { sleep } from '../../system/time.js';
+import type { ReplicationJob } from './job.js';
 import type { DecisionsHandle } from './open-decisions.js';
-import type { ReplicaHandle } from './open-replica.js';
+import type { LogCalls } from './open-replica.js';
 import { type ReplicationAccess, runningReplica } from './replication-api.js';
 
-type ReplicaCalls = Pick<ReplicaHandle, 'submit' | 'outcomeOf' | 'checkpoint' | 'exportAudit'> &
-  Pick<ReplicaHandle['state'], 'get' | 'scan'>;
+/** Returns the log and the decisions that run now, or throws if there are none. */
+function accessOf(bank: HandleContext): ReplicationAccess {
+  bank.expectOpen();
+  const access = bank.job<ReplicationJob>('replication')?.access;
+  if (!access) usageError('this bank has no "replication" in its configuration');
+  if (access === 'unavailable')
+    throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');
+  return access;
+}
 
-/** The calls of a replica, each of which returns a promise. */
-type LogCalls = {
-  [Name in keyof ReplicaCalls]: (
-    ...given: Parameters<ReplicaCalls[Name]>
-  ) => Promise<Awaited<ReturnType<ReplicaCalls[Name]>>>;
-};
-
-/**
- * Returns the `log` of a bank.
- * @param current returns the log and the decisions that run now, or throws if there are none
- */
-export function logCalls(current: () => ReplicationAccess): LogCalls {
-  const replica = () => runningReplica(current());
+/** Returns the `log` of a bank. */
+export function logCalls(bank: HandleContext): LogCalls {
+  const replica = () => runningReplica(accessOf(bank));
   return {
     submit: async (operations, options) => replica().submit(operations, options),
     outcomeOf: async (key) => replica().outcomeOf(key),
@@ -37,17 +38,17 @@ export function logCalls(current: () => ReplicationAccess): LogCalls {
 }
 
 /** Returns the `decisions` of a bank. */
-export function decisionCalls(current: () => ReplicationAccess): Omit<DecisionsHandle, 'close'> {
+export function decisionCalls(bank: HandleContext): Omit<DecisionsHandle, 'close'> {
   return {
-    vote: async (options) => current().decisions.vote(options),
-    get: async (id) => current().decisions.get(id),
-    list: async () => current().decisions.list(),
+    vote: async (options) => accessOf(bank).decisions.vote(options),
+    get: async (id) => accessOf(bank).decisions.get(id),
+    list: async () => accessOf(bank).decisions.list(),
     async decided(id) {
       for (;;) {
         try {
-          return await current().decisions.decided(id);
+          return await accessOf(bank).decisions.decided(id);
         } catch (error) {
-          // The question outlasts the session. Once the bank is closed, `current` throws another error.
+          // The question outlasts the session. Once the bank is closed, `accessOf` throws another error.
           if (!isConcordatError(error, 'DECISIONS_CLOSED') && !isConcordatError(error, 'BANK_UNAVAILABLE'))
             throw error;
         }

@@ -4,6 +4,7 @@ import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reco
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { isTable } from '../../data/schema/schema.js';
 import type { ConsortiumRules } from '../../node/service/consortium-rules.js';
 import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
@@ -16,6 +17,7 @@ import { type AuditAnchor, anchorCodec, checkpointOf } from '../core/state/layou
  * closes the log. It has no epochs, so a first epoch only numbers its manifests.
  */
 export const LOG_RULES: ConsortiumRules = {
+  isFor: (schema) => !isTable(schema) && !schema.matching,
   unit: 'epoch',
   defaultProfile: 'shared',
   takesRecords: false,

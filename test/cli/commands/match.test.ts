@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readyRules } from '../../../src/matching/core/ready-rules.js';
+import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
-import { readyRules } from '../../../src/matching/core/ready-rules.js';
 import { sharedRow } from '../../../src/matching/core/rows.js';
 import { readBook } from '../../../src/sources/book.js';
 import { openSource } from '../../../src/sources/open.js';

@@ -7,7 +7,7 @@ it('installs no signal handler when it writes, so that a node still stops gracef
   const bank = await served();
   // Signals are deferred once per module instance, so an earlier write must not hide this one.
   vi.resetModules();
-  const { openLedger } = await import('../../../src/node/ledger/ledger.js');
+  const { openLedger } = await import('../../../src/node/jobs/open-ledger.js');
   const { manifest } = bank.monitor.status();
   const handlers = process.listenerCount('SIGTERM');
   try {

@@ -2,20 +2,48 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readManifest } from '../consortium/manifest/documents.js';
-import { loadSuite } from '../consortium/manifest/load-suite.js';
-import { matchingRules } from '../data/schema/matching/compile.js';
-import { checkPeriodSeal } from '../matching/core/period/seal.js';
-import { matchReceipt, matchReceiptDocument } from '../matching/core/receipt.js';
-import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../matching/report/proofs-file.js';
-import { describeMatchReceipt } from '../matching/report/verified.js';
-import { jsonText } from '../report/text/formats.js';
-import { asVerification } from '../report/text/not-verified.js';
-import { grouped } from '../report/text/numbers.js';
-import { usageError } from '../system/errors.js';
-import { readInput, readJson } from '../system/input.js';
-import { expectFile, expectNoInput, writeFile } from '../system/output.js';
-import { type JsonFlag, printLines } from './output.js';
+import { Option } from 'commander';
+import { wholeNumber } from '../../cli/options.js';
+import { type JsonFlag, printLines } from '../../cli/output.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import { loadSuite } from '../../consortium/manifest/load-suite.js';
+import { matchingRules } from '../../data/schema/matching/compile.js';
+import { jsonText } from '../../report/text/formats.js';
+import { asVerification } from '../../report/text/not-verified.js';
+import { grouped } from '../../report/text/numbers.js';
+import { usageError } from '../../system/errors.js';
+import { readInput, readJson } from '../../system/input.js';
+import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
+import { checkPeriodSeal } from '../core/period/seal.js';
+import { matchReceipt, matchReceiptDocument } from '../core/receipt.js';
+import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
+import { describeMatchReceipt } from '../report/verified.js';
+
+interface Flags extends JsonFlag {
+  readonly match?: number;
+  readonly key?: readonly string[];
+  readonly manifest?: string;
+  readonly out: string;
+}
+
+/** The part of `concordat receipt` for bilateral matching. */
+export const MATCH_RECEIPTS = {
+  option: new Option(
+    '--match <number>',
+    'instead of a key: the number of a match in the first column of matched.csv',
+  )
+    .argParser(wholeNumber(1))
+    .conflicts(['key', 'absent', 'node', 'oprfFrom', 'signers']),
+  issue(folder: string, flags: Flags): Promise<void> | null {
+    if (flags.match !== undefined) return issueMatchReceipt(folder, flags.match, flags);
+    if (!flags.key) usageError('give --key for a reconciled table, or --match for matched rows');
+    if (existsSync(join(folder, PROOFS_FILE)))
+      usageError(
+        `${folder} holds matched rows, which have no key: give --match with a number from matched.csv`,
+      );
+    return null;
+  },
+};
 
 /**
  * Writes the receipt for a match, after verifying it as its reader will.
@@ -23,11 +51,7 @@ import { type JsonFlag, printLines } from './output.js';
  * @param match the number of the match in `matched.csv`
  * @throws `InputOutputError`
  */
-export async function issueMatchReceipt(
-  folder: string,
-  match: number,
-  flags: JsonFlag & { readonly manifest?: string; readonly out: string },
-): Promise<void> {
+async function issueMatchReceipt(folder: string, match: number, flags: Flags): Promise<void> {
   // `concordat match` writes the seal and the manifest once, beside the parties' folders.
   const locate = (name: string): string =>
     [join(folder, name), join(folder, '..', name)].find((file) => existsSync(file)) ?? join(folder, name);

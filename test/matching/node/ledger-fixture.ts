@@ -10,15 +10,15 @@ import { OpenItems } from '../../../src/matching/core/open-items.js';
 import { PairSession } from '../../../src/matching/core/pair/session.js';
 import { periodSealDocument } from '../../../src/matching/core/period/seal.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
+import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
+import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
 import type { LedgerAction } from '../../../src/node/ledger/contract.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
-import { Ledger } from '../../../src/node/ledger/ledger.js';
-import { periodLedgerFiles } from '../../../src/node/ledger/period-breaks.js';
 import { loadPersonKey, publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
 import { createTestConsortium } from '../../../src/sim/simulate/test-consortium.js';
 import { Folder } from '../../cli/folder.js';
-import { facing, rules, schema } from '../../matching/core/open-items-fixture.js';
+import { facing, rules, schema } from '../core/open-items-fixture.js';
 
 const MEMBERS = ['north', 'south'];
 const suite = defaultSuite(await loadBls());
@@ -28,7 +28,7 @@ const { manifest, secrets } = await createTestConsortium({ banks: MEMBERS, schem
 export class Desk {
   readonly folder = new Folder();
   readonly items: OpenItems;
-  readonly ledger: Ledger;
+  readonly ledger: PeriodLedger;
 
   constructor(readonly index: number) {
     const { folder } = this;
@@ -36,7 +36,7 @@ export class Desk {
     onTestFinished(() => folder.remove());
     this.items = new OpenItems(rules, bank);
     const folders = { results: folder.at('results'), ledger: folder.at('ledger') };
-    this.ledger = new Ledger({ bank, ...folders, suite, manifestAt: () => manifest });
+    this.ledger = new PeriodLedger({ bank, ...folders, suite, manifestAt: () => manifest });
     const keys = { keystore: 'keystore.json' };
     folder.write('manifest.json', manifestDocument(manifest));
     folder.write('node.json', { bank, keys, listen: '127.0.0.1:7400', peers: {}, data: { source: 'a.csv' } });

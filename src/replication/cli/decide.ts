@@ -1,20 +1,16 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { manifestDocument } from '../../consortium/manifest/documents.js';
-import { DECISION_TIMEOUT_MS } from '../../replication/core/decisions/decision.js';
-import { decisionDocument } from '../../replication/core/decisions/document.js';
 import {
-  byzantineRule,
-  MAX_ROUNDS,
-  MIN_ROUNDS,
-  quorumRule,
-  raftRule,
-} from '../../replication/core/decisions/terms.js';
-import type { DecisionOutcome } from '../../replication/core/decisions/types.js';
-import { DECISION_CHOICES } from '../../replication/core/decisions/votes.js';
-import { decisionFacts, decisionHeadline } from '../../replication/report/decision.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../replication/sim/decisions/adversaries.js';
-import type { SimulatedDecision, SimulatedVoter } from '../../replication/sim/decisions/simulate-decision.js';
-import { simulateDecision } from '../../replication/sim/decisions/simulate-decision.js';
+  type Assignment,
+  assignments,
+  choice,
+  names,
+  oneOf,
+  repeated,
+  wholeNumber,
+} from '../../cli/options.js';
+import { printPage } from '../../cli/output.js';
+import { progressOn } from '../../cli/progress.js';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { DRY_RUN_FACT, headlinePage } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
@@ -22,9 +18,15 @@ import type { Paint } from '../../report/text/paint.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, writeDirectory } from '../../system/output.js';
-import { type Assignment, assignments, choice, names, oneOf, repeated, wholeNumber } from '../options.js';
-import { printPage } from '../output.js';
-import { progressOn } from '../progress.js';
+import { DECISION_TIMEOUT_MS } from '../core/decisions/decision.js';
+import { decisionDocument } from '../core/decisions/document.js';
+import { byzantineRule, MAX_ROUNDS, MIN_ROUNDS, quorumRule, raftRule } from '../core/decisions/terms.js';
+import type { DecisionOutcome } from '../core/decisions/types.js';
+import { DECISION_CHOICES } from '../core/decisions/votes.js';
+import { decisionFacts, decisionHeadline } from '../report/decision.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from '../sim/decisions/adversaries.js';
+import type { SimulatedDecision, SimulatedVoter } from '../sim/decisions/simulate-decision.js';
+import { simulateDecision } from '../sim/decisions/simulate-decision.js';
 
 const VOTES = [...DECISION_CHOICES, 'absent'] as const;
 type Votes = readonly (typeof VOTES)[number][];

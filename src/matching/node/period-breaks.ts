@@ -7,7 +7,15 @@ import * as v from 'valibot';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { totalOf } from '../../matching/core/balance-proof.js';
+import {
+  type BreakObservation,
+  hex32,
+  naturalNumber,
+  observationShape,
+  sha256Hex,
+} from '../../node/ledger/observations.js';
+import type { Effect } from '../../node/ledger/statements.js';
+import { totalOf } from '../core/balance-proof.js';
 import {
   type ApprovedAction,
   actionRows,
@@ -16,11 +24,9 @@ import {
   type OpenItems,
   parseExactJson,
   rowText,
-} from '../../matching/core/open-items.js';
-import { sharedRow, sideOf } from '../../matching/core/rows.js';
-import type { SharedRow } from '../../matching/core/types.js';
-import { type BreakObservation, hex32, naturalNumber, observationShape, sha256Hex } from './observations.js';
-import type { Effect } from './statements.js';
+} from '../core/open-items.js';
+import { sharedRow, sideOf } from '../core/rows.js';
+import type { SharedRow } from '../core/types.js';
 
 /** The one file from which the ledger reads a period's breaks. */
 export const PERIOD_BREAKS_FILE = 'open-items.json';

@@ -1,10 +1,11 @@
-/** Reads the periods in a bank's results folder for the embedding program, and issues receipts from them. */
+/** A program's calls to bilateral matching. They read the periods in the results folder, and issue receipts from them. */
 
 import { basename, join } from 'node:path';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { bankError } from '../../node/service/bank-error.js';
+import { expectNumberOf, type HandleContext } from '../../node/service/handle.js';
 import type { NodeSetup } from '../../node/service/job.js';
 import { asInput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
@@ -18,17 +19,43 @@ import {
 } from '../core/receipt.js';
 import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
 import { readPeriodSummary } from './period-folder.js';
-import type { PeriodResult } from './period-types.js';
+import type { PeriodCalls, PeriodResult } from './period-types.js';
 import { readRows } from './rows-file.js';
+
+/** Returns the `periods` of a bank. */
+export function periodCalls(bank: HandleContext): PeriodCalls {
+  function expectPeriods(): void {
+    if (!bank.job('matching')) usageError('bank.periods needs a schema with "matching"');
+  }
+  return {
+    request: async ({ signal } = {}) => {
+      expectPeriods();
+      return bank.request(signal);
+    },
+    results: ({ after, signal } = {}) => {
+      expectPeriods();
+      if (after !== undefined) expectNumberOf('after', after, -1, 'a period');
+      return bank.resultsAfter(
+        after,
+        (wanted) => nextPeriod(bank.setup(), wanted),
+        ({ period }) => period,
+        signal,
+      );
+    },
+    receipt: async ({ period, match }) => {
+      expectPeriods();
+      expectNumberOf('period', period, 1, 'a period');
+      expectNumberOf('match', match, 1, 'a match');
+      return periodReceipt(bank.setup(), period, match);
+    },
+  };
+}
 
 /**
  * Returns the first period from `wanted` on or, for null, the oldest one. Returns null if there is none yet.
  * @throws `RESULT_PRUNED`, `INPUT_UNREADABLE`
  */
-export function nextPeriod(
-  { config, consortium, suite }: NodeSetup,
-  wanted: number | null,
-): PeriodResult | null {
+function nextPeriod({ config, consortium, suite }: NodeSetup, wanted: number | null): PeriodResult | null {
   const folder = epochFolders(config.results).find((path) => Number(basename(path)) >= (wanted ?? 0));
   if (folder === undefined) return null;
   const { manifest } = consortium;
@@ -54,7 +81,7 @@ export function nextPeriod(
  * Returns the receipt for a match of a period, after verifying it as its reader will.
  * @throws `RESULT_UNAVAILABLE`, `USAGE_INVALID`, `INPUT_UNREADABLE`
  */
-export function periodReceipt(
+function periodReceipt(
   { config, consortium, suite }: NodeSetup,
   period: number,
   match: number,

@@ -3,12 +3,12 @@ import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { define } from '../../../src/cli/commands/breaks.js';
 import type { PairOutcome } from '../../../src/matching/core/types.js';
+import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
+import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
-import { Ledger } from '../../../src/node/ledger/ledger.js';
-import { periodLedgerFiles } from '../../../src/node/ledger/period-breaks.js';
 import { breakDialog, ledgerSection } from '../../../src/node/operator/breaks-panel.js';
-import { PAYEE } from '../../matching/core/open-items-fixture.js';
-import { atNorth, atSouth, type Desk, twoDesks } from './matching-fixture.js';
+import { PAYEE } from '../core/open-items-fixture.js';
+import { atNorth, atSouth, type Desk, twoDesks } from './ledger-fixture.js';
 
 const BATCH = ['BATCH', 'INV-1', 'INV-2'];
 const kinds = ({ matches }: PairOutcome) => matches.matches.map(({ kind }) => kind);
@@ -61,7 +61,7 @@ describe('a manual match', () => {
     // Without the older folders, the ledger does not see that the breaks were ever cleared.
     for (const name of readdirSync(north.folder.at('results')).slice(0, -1))
       rmSync(north.folder.at(`results/${name}`), { recursive: true });
-    expect((await new Ledger(north.ledger.options).refresh()).approvals().manual).toEqual([]);
+    expect((await new PeriodLedger(north.ledger.options).refresh()).approvals().manual).toEqual([]);
     for (const desk of [north, south]) desk.approve('match', ...BATCH);
     expect(kinds(await run())).toContain('manual');
   });

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import { comparisonLines } from '../../replication/report/comparison/lines.js';
-import { comparisonPage } from '../../replication/report/comparison/page.js';
-import { compare } from '../../replication/sim/comparison/compare.js';
-import { FAULTS } from '../../replication/sim/comparison/faults.js';
+import { commandLine, names, wholeNumber } from '../../cli/options.js';
+import { printPage, warn } from '../../cli/output.js';
+import { progressOn } from '../../cli/progress.js';
 import { labelledLines } from '../../report/text/facts.js';
 import { isSound } from '../../report/text/findings.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { commandLine, names, wholeNumber } from '../options.js';
-import { printPage, warn } from '../output.js';
-import { progressOn } from '../progress.js';
+import { comparisonLines } from '../report/comparison/lines.js';
+import { comparisonPage } from '../report/comparison/page.js';
+import { compare } from '../sim/comparison/compare.js';
+import { FAULTS } from '../sim/comparison/faults.js';
 
 interface CompareFlags {
   readonly banks?: readonly number[];

@@ -1,6 +1,18 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import {
+  type Assignment,
+  asOfOption,
+  assignments,
+  commandLine,
+  type ShareLimit,
+  shareLimit,
+  whereOption,
+  wholeNumber,
+} from '../../cli/options.js';
+import { type JsonFlag, printPage, warn } from '../../cli/output.js';
+import { type Progress, progressOn } from '../../cli/progress.js';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
@@ -8,17 +20,6 @@ import { parseDay } from '../../data/schema/date.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { DEFAULT_PAIR_LIMITS } from '../../matching/core/pair/session.js';
-import type { BookRow } from '../../matching/core/types.js';
-import { setupHints } from '../../matching/report/hints.js';
-import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../../matching/report/party-files.js';
-import { type MatchingSummary, matchingCounts, summaryLines } from '../../matching/report/summary.js';
-import { simulateMatching } from '../../matching/sim/simulate-matching.js';
-import {
-  MATCHING_ADVERSARIES,
-  type MatchingAdversary,
-  type SimulatedMatching,
-} from '../../matching/sim/types.js';
 import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -37,18 +38,13 @@ import type { Book } from '../../sources/book.js';
 import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
-import {
-  type Assignment,
-  asOfOption,
-  assignments,
-  commandLine,
-  type ShareLimit,
-  shareLimit,
-  whereOption,
-  wholeNumber,
-} from '../options.js';
-import { type JsonFlag, printPage, warn } from '../output.js';
-import { type Progress, progressOn } from '../progress.js';
+import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
+import type { BookRow } from '../core/types.js';
+import { setupHints } from '../report/hints.js';
+import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.js';
+import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
+import { simulateMatching } from '../sim/simulate-matching.js';
+import { MATCHING_ADVERSARIES, type MatchingAdversary, type SimulatedMatching } from '../sim/types.js';
 
 interface MatchFlags extends RowSelection, JsonFlag {
   readonly schema: string;

@@ -1,0 +1,85 @@
+/** The parts of `concordat verify` that the documents of all jobs share. */
+
+import { statSync } from 'node:fs';
+import type { Command } from 'commander';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import { genesisConfiguration } from '../node/jobs/registry.js';
+import { type ConsortiumConfiguration, latestConfiguration } from '../node/service/reconfiguration.js';
+import { asVerification } from '../report/text/not-verified.js';
+import type { Paint } from '../report/text/paint.js';
+import { readSchema } from '../sources/schema-file.js';
+import { inputError } from '../system/errors.js';
+
+/** The options that belong to no single job. */
+export interface VerifyFlags {
+  readonly manifest: string;
+  readonly successors?: string;
+  readonly oprfEvidence?: boolean;
+  readonly complaint?: boolean;
+  readonly partitions?: boolean;
+  readonly receipt?: boolean;
+  readonly result?: string;
+  readonly tree?: string;
+  readonly schema?: string;
+  readonly json?: boolean;
+}
+
+/** The result of a verification, as JSON and as lines for the terminal. */
+export interface Verified {
+  readonly json: object;
+  page(paint: Paint): string[];
+}
+
+/** The document to verify, and the manifest and options that were given with it. */
+export interface VerifyInput {
+  readonly file: string;
+  readonly json: unknown;
+  readonly manifestJson: unknown;
+  readonly flags: VerifyFlags;
+  readonly suite: Suite;
+}
+
+/** A document other than a seal, with the option that selects it. */
+export interface DocumentKind {
+  readonly flag: string;
+  readonly format: string;
+  readonly name: string;
+}
+
+/** The part of `concordat verify` for a job other than reconciliation. */
+export interface JobVerifier {
+  readonly documents: readonly DocumentKind[];
+  addOptions?(command: Command): void;
+  /** @throws `USAGE_INVALID` */
+  expectConsistentFlags?(flags: VerifyFlags): void;
+  /** Verifies the document. Returns null if neither the options nor the manifest select this job. */
+  verify(input: VerifyInput, trusted: Manifest): Promise<Verified> | Verified | null;
+}
+
+/** Follows `--successors` up to an epoch, or to their end. Returns null without that option. */
+export function followSuccessors(
+  { flags, suite }: VerifyInput,
+  genesis: Manifest,
+  epoch?: number,
+): ConsortiumConfiguration | null {
+  const folder = flags.successors;
+  if (folder === undefined) return null;
+  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
+    inputError(folder, 'there is no such folder');
+  return asVerification(folder, () =>
+    latestConfiguration(genesisConfiguration(genesis), folder, suite, epoch),
+  );
+}
+
+/** Checks that `--schema`, if it is given, is the manifest's. */
+export function expectSchema(manifest: Manifest, { schema: file }: VerifyFlags): void {
+  if (file === undefined) return;
+  const { digest } = readSchema(file);
+  asVerification(file, () => {
+    if (toHex(digest) !== toHex(manifest.schema.digest))
+      throw new ConcordatError({ code: 'SCHEMA_NOT_OF_MANIFEST' }, 'the manifest has another schema');
+  });
+}

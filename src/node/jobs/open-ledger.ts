@@ -1,0 +1,44 @@
+import { sealDocument } from '../../protocol/seal/documents.js';
+import { jsonText } from '../../report/text/formats.js';
+import type { BreakLedger, LedgerOptions } from '../ledger/contract.js';
+import { parseJsonAs } from '../ledger/files.js';
+import type { Ledger } from '../ledger/ledger.js';
+import { ledgerFiles } from '../ledger/observations.js';
+import { signedShape } from '../ledger/statements.js';
+import { kindOf } from './registry.js';
+
+/** Creates the ledger of the consortium's kind, without reading its files. */
+export const createLedger = (options: LedgerOptions): Promise<Ledger> =>
+  kindOf(options.manifestAt(0).schema).createLedger(options);
+
+/**
+ * Opens a bank's break ledger in the folders that `concordat node` and `concordat breaks` use. The folders
+ * need not exist yet. Statements are verified as they are read, seals only by {@link BreakLedger.verify}.
+ * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ * @category Break ledger
+ * @experimental
+ */
+export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
+  const ledger = await createLedger(options);
+  await ledger.refresh();
+  return {
+    get epoch() {
+      return ledger.epoch;
+    },
+    filesOf(sealed) {
+      const manifest = options.manifestAt(sealed.epoch);
+      return ledgerFiles(manifest, options.bank, sealed).set(
+        'seal.json',
+        jsonText(sealDocument(manifest, sealed.seal)),
+      );
+    },
+    refresh: async () => void (await ledger.refresh()),
+    breaks: () => ledger.breaks(),
+    setPolicy: (people, sign) => ledger.act({ type: 'policy', people }, sign),
+    act: (act, sign) => ledger.act({ ...act }, sign),
+    promise: (id, due, sign) => ledger.promise(id, due, sign),
+    adopt: (text) => ledger.adopt(parseJsonAs(signedShape, text, 'the promise')),
+    promises: () => ledger.promises(),
+    verify: () => ledger.verify(),
+  };
+}

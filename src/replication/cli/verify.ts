@@ -1,0 +1,107 @@
+import { Option } from 'commander';
+import {
+  expectSchema,
+  followSuccessors,
+  type JobVerifier,
+  type Verified,
+  type VerifyFlags,
+  type VerifyInput,
+} from '../../cli/verifier.js';
+import { readManifest } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { asVerification } from '../../report/text/not-verified.js';
+import { usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { verifyDecision } from '../core/decisions/document.js';
+import { auditFacts, auditLines } from '../report/audit-lines.js';
+import { verifiedDecisionLines } from '../report/decision.js';
+
+interface Flags extends VerifyFlags {
+  readonly predecessors?: readonly string[];
+  readonly decision?: boolean;
+  readonly allowWeakRule?: boolean;
+  readonly audit?: boolean;
+  readonly trustExporter?: boolean;
+}
+
+interface Input extends VerifyInput {
+  readonly flags: Flags;
+}
+
+/** The part of `concordat verify` for decisions and audit logs. */
+export const REPLICATION_VERIFIER: JobVerifier = {
+  documents: [
+    { flag: 'decision', format: 'concordat-decision', name: 'a decision' },
+    { flag: 'audit', format: 'concordat-audit', name: 'an audit log' },
+  ],
+  addOptions(command) {
+    command
+      .option('--decision', 'the file is a decision; a valid one may be a rejection')
+      .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')
+      .option('--audit', 'the file is an audit log that a replica exported')
+      .addOption(
+        new Option(
+          '--predecessors <manifest.json...>',
+          'the earlier manifests of that audit log, oldest first',
+        ).conflicts('successors'),
+      )
+      .option('--trust-exporter', 'accept an audit log that only its exporter signed, as with Raft');
+  },
+  expectConsistentFlags(flags: Flags) {
+    if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule requires --decision');
+    if (flags.trustExporter && !flags.audit) usageError('--trust-exporter requires --audit');
+    if (flags.predecessors && !flags.audit) usageError('--predecessors requires --audit');
+    if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
+    if (flags.decision && flags.successors !== undefined) usageError('--decision excludes --successors');
+    const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
+    if (other && (flags.audit || flags.decision)) usageError(`--${other} excludes --audit and --decision`);
+  },
+  verify(input: Input, trusted) {
+    if (input.flags.decision) return verifyDecisionFile(input, trusted);
+    return input.flags.audit ? verifyAuditLog(input, trusted) : null;
+  },
+};
+
+function verifyDecisionFile({ file, json, flags }: Input, manifest: Manifest): Verified {
+  expectSchema(manifest, flags);
+  const decision = asVerification(file, () => verifyDecision(manifest, json, flags));
+  return {
+    json: { valid: true, ...decision },
+    page: (paint) => verifiedDecisionLines(manifest, decision, paint),
+  };
+}
+
+async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified> {
+  const { file, json, flags, suite } = input;
+  const { manifest: exportedUnder } = (json ?? {}) as { manifest?: unknown };
+  let configuration = followSuccessors(input, trusted);
+  while (configuration?.previous && toHex(configuration.manifest.consortiumId) !== exportedUnder)
+    configuration = configuration.previous;
+  const manifest = configuration?.manifest ?? trusted;
+  expectSchema(manifest, flags);
+  // Imported on demand, because it loads all replication engines.
+  const { verifyAuditDocument } = await import('../core/setup.js');
+  const predecessors = (flags.predecessors ?? []).map((each) => {
+    const document = readJson(each);
+    return asVerification(each, () => readManifest(document, suite));
+  });
+  // The log may have begun under a later manifest than the genesis one.
+  const { finals } = (json ?? {}) as { finals?: unknown };
+  const changes = Array.isArray(finals) ? finals.length : 0;
+  for (let each = configuration?.previous; each && predecessors.length < changes; each = each.previous)
+    predecessors.unshift(each.manifest);
+  const verified = asVerification(file, () => {
+    const log = verifyAuditDocument(json, manifest, suite, predecessors);
+    // Otherwise one bank could make any log pass, by claiming that it comes from Raft.
+    if (!log.certified && !flags.trustExporter)
+      throw new ConcordatError(
+        { code: 'AUDIT_NOT_PROVEN', index: log.checkpoint.index },
+        `no quorum signs the checkpoints of ${log.engine}; give --trust-exporter to accept one bank's signature`,
+      );
+    return log;
+  });
+  const audit = auditFacts(manifest, verified);
+  return { json: audit, page: (paint) => auditLines(audit, paint) };
+}
