@@ -11,6 +11,7 @@ import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/outcome.js';
+import { formatTimestamp } from '../../data/schema/date.js';
 import { allPartitions } from '../../data/schema/partition.js';
 import { checkSeal } from './check-seal.js';
 import { readSeal, type SealDocument } from './documents.js';
@@ -125,6 +126,8 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   };
 }
 
+const cutText = (cut: number): string => formatTimestamp(BigInt(cut));
+
 /** Returns the scheduled time that all seals share. A requested run has none, because banks read whenever it begins. */
 function commonCut(seals: readonly VerifiedSeal[]): number {
   const cuts = seals.map((seal) => scheduledTimeOf(runOf(seal)) || null);
@@ -132,7 +135,10 @@ function commonCut(seals: readonly VerifiedSeal[]): number {
     const detail = { code: 'PARTITION_CUT', partition, cut } as const;
     if (cut === null) refuse(detail, `partition ${partition} was sealed without a cut`);
     if (cut !== cuts[0])
-      refuse(detail, `partition ${partition} has the cut ${cut}, partition 0 has ${cuts[0]}`);
+      refuse(
+        detail,
+        `partition ${partition} has the cut ${cutText(cut)}, partition 0 has ${cutText(cuts[0]!)}`,
+      );
   }
   return cuts[0]!;
 }

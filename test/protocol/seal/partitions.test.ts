@@ -166,4 +166,9 @@ describe('the seal over seals', () => {
   ])('is refused with %s', (_, code, change) =>
     expect(verifyPartitions(a.part.manifest, { ...document, ...change() })).rejects.toMatchObject({ code }),
   );
+
+  it('names a differing cut as a date', () =>
+    expect(
+      verifyPartitions(a.part.manifest, { ...document, ...second(sealed(high, 11n, { run: 60_000 }).part) }),
+    ).rejects.toThrow('partition 1 has the cut 1970-01-01T00:01:00Z'));
 });
