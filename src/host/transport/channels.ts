@@ -45,8 +45,6 @@ export const channelRefusal = (from: number, channel: Channel | null) =>
 
 /** The transports that {@link shareTransport} derives from one set of links. */
 export interface SharedTransport {
-  /** The transport for a `Node`. It gets the frames of all other channels. */
-  readonly epochs: Transport;
   /** The transport for a `ReplicaHost`. */
   readonly log: Transport;
   /** The transport for a `DecisionHost`. */
@@ -54,8 +52,8 @@ export interface SharedTransport {
 }
 
 /**
- * Lets epochs, the replicated log and decisions share one transport, on the channels that `concordat node`
- * uses. The links start with the first of the three that is started, and stop when all that were started have
+ * Lets the replicated log and decisions share one transport, on the channels that `concordat node`
+ * uses. The links start with the first of the two that is started, and stop when all that were started have
  * stopped. A message for a part that is not running is dropped, as if that part were restarting.
  */
 export function shareTransport(links: Transport): SharedTransport {
@@ -65,7 +63,6 @@ export function shareTransport(links: Transport): SharedTransport {
   const dispatch = (from: number, bytes: Uint8Array): void => {
     const { channel, message } = decodeFrame(bytes);
     if (channel === 'log' || channel === 'decisions') receivers.get(channel)?.(from, message);
-    else receivers.get('epochs')?.(from, bytes);
   };
   const transportOf = (part: Part): Transport => ({
     start(receive) {
@@ -73,13 +70,12 @@ export function shareTransport(links: Transport): SharedTransport {
       started ??= Promise.resolve(links.start(dispatch));
       return started;
     },
-    // A node adds the channel's byte itself, because it uses several channels.
-    send: (to, bytes) => links.send(to, part === 'epochs' ? bytes : encodeFrame(part, bytes)),
+    send: (to, bytes) => links.send(to, encodeFrame(part, bytes)),
     async stop() {
       if (!receivers.delete(part) || receivers.size > 0) return;
       started = null;
       await links.stop();
     },
   });
-  return { epochs: transportOf('epochs'), log: transportOf('log'), decisions: transportOf('decisions') };
+  return { log: transportOf('log'), decisions: transportOf('decisions') };
 }

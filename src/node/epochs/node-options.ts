@@ -5,6 +5,7 @@ import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Clock } from '../../host/clock.js';
+import type { Channel } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
@@ -18,6 +19,8 @@ export interface NodeOptions extends StoreOptions {
   readonly secrets: BankSecrets;
   /** Authenticated links to the other banks. */
   readonly transport: Transport;
+  /** The receivers of the transport's other channels, which the caller serves. */
+  readonly receivers?: Partial<Record<Channel, (from: number, message: Uint8Array) => void>>;
   /** The claims of the epoch's runs. A caller that names runs to `Node.reconcile` stores them here first. */
   readonly runs?: RunStore;
   /** The source of timers; `nodeClock` by default. */
@@ -35,8 +38,6 @@ export interface NodeOptions extends StoreOptions {
   };
   /** The OPRF settings, required under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
-  /** Receives this bank's progress in making the proofs for a draft. */
-  readonly onProving?: (done: number, total: number) => void;
   /**
    * Computes an epoch's result. It must be deterministic and the same at every bank. The default applies the
    * built-in rules.

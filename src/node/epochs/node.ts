@@ -372,7 +372,9 @@ export class Node {
     if (this.#failure || !this.options.manifest.banks[from]) return;
     try {
       const { channel, message } = decodeFrame(bytes);
-      if (channel === 'oprf' && this.#oprf) this.#oprf.receive(from, message);
+      const receiver = channel && this.options.receivers?.[channel];
+      if (receiver) receiver(from, message);
+      else if (channel === 'oprf' && this.#oprf) this.#oprf.receive(from, message);
       else if (channel !== 'epochs') emitOutput(this.options, channelRefusal(from, channel));
       else if (this.#receiveMessage(from, message) === 'full')
         emitOutput(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });

@@ -79,9 +79,7 @@ export class ProofRunner {
     for (let at = 0; at < request.witnesses.length; at += CHUNKS_PER_BATCH) {
       if (!(await isWanted())) return null;
       const batch = request.witnesses.slice(at, at + CHUNKS_PER_BATCH);
-      const made = await this.options.prover!.prove(batch, (done) =>
-        this.options.onProving?.(at + done, request.witnesses.length),
-      );
+      const made = await this.options.prover!.prove(batch);
       // Never trusts the prover: an invalid proof, once signed, is evidence against this bank.
       const claims = batch.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
       if (this.#findFalse(claims) !== null)

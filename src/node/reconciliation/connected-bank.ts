@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { withStateFile } from '../../host/storage/state-file.js';
-import { decodeFrame, encodeFrame } from '../../host/transport/channels.js';
-import type { Transport } from '../../host/transport/transport.js';
+import { encodeFrame } from '../../host/transport/channels.js';
 import type { PeerTransport } from '../../host/transport/types.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
@@ -32,22 +31,11 @@ export async function openConnectedBank(
   setup: NodeSetup,
   session: Session,
   dependencies: SessionDependencies,
-  { secrets, links, transport: frames, bankLog: log }: OpenJobOptions,
+  { secrets, links, transport, bankLog: log }: OpenJobOptions,
 ): Promise<ConnectedBank> {
   const { config } = dependencies;
   const { bank, keepEpochs } = config;
   const { manifest, chain } = session.consortium;
-  const transport: Transport = {
-    ...frames,
-    start: (receive) =>
-      frames.start((from, bytes) => {
-        const { channel, message } = decodeFrame(bytes);
-        if (channel === 'receipts') collector.receive(from, message);
-        else if (channel === 'start-barrier') session.step({ type: 'message', from, bytes: message });
-        else if (channel === 'succession') session.step({ type: 'forwarded', from, bytes: message });
-        else receive(from, bytes);
-      }),
-  };
   const linked = () => links.linked();
   const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
   const index = manifest.indexOf(bank);
@@ -87,6 +75,11 @@ export async function openConnectedBank(
     secrets,
     oprf,
     transport,
+    receivers: {
+      receipts: (from, bytes) => collector.receive(from, bytes),
+      'start-barrier': (from, bytes) => session.step({ type: 'message', from, bytes }),
+      succession: (from, bytes) => session.step({ type: 'forwarded', from, bytes }),
+    },
     runs: session.runs,
     onOutput: (event) => session.onOutput(event),
     onFailure: dependencies.fail,

@@ -90,10 +90,6 @@ export class OprfStatusTracker {
       if (existsSync(this.#evidenceFile(server))) this.#syncEvidence(server);
   }
 
-  get isEvaluating(): boolean {
-    return this.#request?.isOver === false;
-  }
-
   /** Whether this bank is waiting for OPRF budget, so that other banks should not wait for it. */
   get isOutOfBudget(): boolean {
     return this.wait !== null && wallTime() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);

@@ -93,19 +93,15 @@ it('a shared transport keeps its parts apart, and stops the links with the last 
   const stop = vi.spyOn(transport, 'stop');
   const shared = shareTransport(transport);
   const received: unknown[] = [];
-  for (const part of ['epochs', 'log', 'decisions'] as const) {
+  for (const part of ['log', 'decisions'] as const) {
     await shared[part].start((from, bytes) => received.push([part, from, ...bytes]));
     shared[part].send(1, Uint8Array.of(1, 99));
   }
-  expect(sent.map(decodeFrame).map(({ channel }) => channel)).toEqual(['oprf', 'log', 'decisions']);
+  expect(sent.map(decodeFrame).map(({ channel }) => channel)).toEqual(['log', 'decisions']);
   await shared.log.stop();
   await shared.log.stop();
-  for (const frame of sent) deliver(2, frame);
-  expect(received).toEqual([
-    ['epochs', 2, 1, 99],
-    ['decisions', 2, 1, 99],
-  ]);
-  await shared.epochs.stop();
+  for (const frame of [...sent, encodeFrame('epochs', Uint8Array.of(7))]) deliver(2, frame);
+  expect(received).toEqual([['decisions', 2, 1, 99]]);
   expect(stop).not.toHaveBeenCalled();
   await shared.decisions.stop();
   expect([start.mock.calls.length, stop.mock.calls.length]).toEqual([1, 1]);

@@ -237,21 +237,16 @@ it('a bank that restarts while it proves is asked for the same proof again, once
 describe('a node', () => {
   const prover: NonNullable<NodeOptions['prover']> = {
     key: developmentKey(),
-    prove: async (witnesses, progress) => {
-      progress?.(witnesses.length, witnesses.length);
-      return simulateProofs(witnesses);
-    },
+    prove: async (witnesses) => simulateProofs(witnesses),
   };
   const clusterOf = () => new Cluster(fixture, () => ({ fileSystem: new Disk(), directory: '/bank' }));
   async function epoch(first = prover) {
     const cluster = clusterOf();
-    const progress: string[] = [];
-    const onProving = (done: number, total: number) => progress.push(`${done}/${total}`);
     for (const bank of [0, 1, 2, 3])
-      await cluster.open(bank, { log: 'new', onProving, prover: bank === 0 ? first : prover });
+      await cluster.open(bank, { log: 'new', prover: bank === 0 ? first : prover });
     const [sealed] = await cluster.epoch((bank) => fixture.datasets[bank]!);
     await cluster.close();
-    return { cluster, progress, sealed: sealed! };
+    return { cluster, sealed: sealed! };
   }
 
   it('does not open without a prover for the manifest’s keys', async () => {
@@ -260,8 +255,7 @@ describe('a node', () => {
   });
 
   it('proves and verifies, and tells its listener no witness', async () => {
-    const { cluster, progress, sealed } = await epoch();
-    expect(progress).toEqual(Array(4).fill('1/1'));
+    const { cluster, sealed } = await epoch();
     expect(sealed.proofs).toEqual(
       [0, 1, 2, 3].map((bank) => ({ bank, state: 'proven', rows: 4, unchecked: 1 })),
     );
