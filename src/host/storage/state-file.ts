@@ -15,13 +15,18 @@ import { existsSync } from '../../system/files.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
 import { type Database, inTransaction, isDamage, loadSqlite, plainBytes, resultCodeOf } from './sqlite.js';
 
+const PAGE_BYTES = 2 ** 14;
+/** The file is rewritten when more than this many bytes of it are free, and fewer are in use. */
+const SHRINK_BYTES = 2 ** 24;
+
 const SETTINGS = `
   PRAGMA busy_timeout = 60000; -- A command waits while the node writes a first epoch's records.
   PRAGMA journal_mode = TRUNCATE;
+  PRAGMA temp_store = MEMORY; -- No record may leave the state folder.
   PRAGMA synchronous = FULL;
   PRAGMA fullfsync = ON;`;
 const TABLE = `
-  PRAGMA auto_vacuum = FULL; -- The file shrinks when those records are removed.
+  PRAGMA page_size = ${PAGE_BYTES};
   CREATE TABLE pieces (name TEXT, position INTEGER, checksum INTEGER, value BLOB, PRIMARY KEY (name, position));`;
 
 /** Returns the CRC-32 of a piece and its place, so that a piece in another's place fails too. */
@@ -90,10 +95,16 @@ export class StateFile {
     if (this.#isInTransaction) return write();
     this.#isInTransaction = true;
     try {
-      // SQLite gives its journal the same permissions.
-      if (!existsSync(this.path)) createFiles([{ path: this.path, text: '', mode: SECRET_FILE }]);
+      if (!existsSync(this.path)) {
+        // The operator may have removed a damaged file that is still open.
+        this.close();
+        // SQLite gives its journal the same permissions.
+        createFiles([{ path: this.path, text: '', mode: SECRET_FILE }]);
+      }
       if (!this.#hasTable) this.#database.exec(TABLE);
-      return inTransaction(this.#database, write);
+      const result = inTransaction(this.#database, write);
+      this.#shrink();
+      return result;
     } catch (cause) {
       if (isDamage(cause)) this.throwDamaged(cause);
       return outputError(this.path, reasonOf(cause), { cause });
@@ -132,6 +143,15 @@ export class StateFile {
 
   get #hasTable(): boolean {
     return this.#database.prepare('SELECT name AS value FROM sqlite_schema').all().length > 0;
+  }
+
+  /** Gives back the space of a first epoch's records. SQLite's `auto_vacuum` would write every freed page twice. */
+  #shrink(): void {
+    const bytesOf = (count: string): number =>
+      PAGE_BYTES *
+      Number(this.#database.prepare(`SELECT ${count} AS value FROM pragma_${count}`).all()[0]!.value);
+    const free = bytesOf('freelist_count');
+    if (free > SHRINK_BYTES && bytesOf('page_count') - free < SHRINK_BYTES) this.#database.exec('VACUUM');
   }
 
   #select(query: string, ...values: (string | number)[]) {

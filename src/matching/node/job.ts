@@ -137,6 +137,7 @@ export class MatchingJob implements MainJob {
       await periods?.close();
       await session?.options.transport.stop();
     } finally {
+      this.#results.state.close();
       await session?.store.close();
     }
   }

@@ -50,7 +50,7 @@ const MAX_AHEAD = 60;
 /** The inputs with which a session starts matching. */
 export interface PeriodsOptions {
   readonly setup: NodeSetup;
-  readonly dependencies: Omit<SessionDependencies, 'state'>;
+  readonly dependencies: SessionDependencies;
   readonly secrets: BankSecrets;
   readonly replica: ReplicaHost | null;
   readonly send: Transport['send'];

@@ -7,7 +7,6 @@
 
 import { join } from 'node:path';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
-import { StateFile } from '../../host/storage/state-file.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
 import { statSync } from '../../system/files.js';
@@ -46,7 +45,6 @@ export class ReconciliationJob implements MainJob {
   readonly panel: MainPanel;
   readonly schedule: Schedule;
   readonly #results: ResultWriter;
-  readonly #state: StateFile;
   #config: NodeConfig;
   /** The latest session, which is kept after its end for the status. */
   #session: Session | null = null;
@@ -58,7 +56,6 @@ export class ReconciliationJob implements MainJob {
   constructor(private readonly context: JobContext) {
     const { config } = context.setup;
     this.#config = config;
-    this.#state = new StateFile(config.directory);
     this.#results = new ResultWriter({ ...config, keepResults: config.keepResults ?? KEEP_RESULTS });
     this.schedule = context.cut
       ? new CutSchedule(context.cut)
@@ -136,7 +133,7 @@ export class ReconciliationJob implements MainJob {
     const { setup } = this.context;
     const { consortium, service } = options;
     const { config } = service;
-    const dependencies = { ...service, state: this.#state, results: this.#results, schedule: this.schedule };
+    const dependencies = { ...service, results: this.#results, schedule: this.schedule };
     const session = new Session(consortium, dependencies, setup.suite);
     this.#config = config;
     this.#session = session;
@@ -173,6 +170,8 @@ export class ReconciliationJob implements MainJob {
       onWritten();
       this.context.log.write('info', 'results written', { epoch, folder });
     });
+    // The last results are written after the session has ended.
+    if (!this.#bank) this.#results.state.close();
   }
 
   prune(): void {
@@ -218,6 +217,6 @@ export class ReconciliationJob implements MainJob {
     const bank = this.#bank;
     this.#bank = null;
     const closing = bank?.node.close().finally(bank.stopForwarding);
-    await Promise.all([this.#session?.reader.close(), closing]).finally(() => this.#state.close());
+    await Promise.all([this.#session?.reader.close(), closing]).finally(() => this.#results.state.close());
   }
 }

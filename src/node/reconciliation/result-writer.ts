@@ -9,7 +9,7 @@ import { ell2 } from '../../crypto/hashes/vrf.js';
 import type { Break } from '../../data/outcome/outcome.js';
 import { storedChanges } from '../../data/outcome/result.js';
 import { removeBaseStore } from '../../host/storage/base-store.js';
-import { type StateFile, withStateFile } from '../../host/storage/state-file.js';
+import { StateFile, withStateFile } from '../../host/storage/state-file.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
@@ -122,6 +122,8 @@ export const readProgress = (directory: string): NodeProgress => withStateFile(d
  * changes.
  */
 export class ResultWriter {
+  /** The file that has the progress. The job closes it when a session ends. */
+  readonly state: StateFile;
   readonly progress: NodeProgress;
   #isSwept = false;
   #prunedAt = 0;
@@ -131,6 +133,7 @@ export class ResultWriter {
   #latest: Pick<ListFile, 'firstEpoch' | 'result'> | null | undefined;
 
   constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>) {
+    this.state = new StateFile(config.directory);
     this.progress = readProgress(config.directory);
   }
 
@@ -356,7 +359,7 @@ export class ResultWriter {
    * @throws `OUTPUT_FAILED`
    */
   save(): void {
-    withStateFile(this.config.directory, (state) => state.set('progress', progressCodec, this.progress));
+    this.state.set('progress', progressCodec, this.progress);
   }
 }
 

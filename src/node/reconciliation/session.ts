@@ -97,7 +97,8 @@ export class Session {
     private readonly suite: Suite,
   ) {
     const { manifest, chain } = consortium;
-    const { config, schedule, results, state } = dependencies;
+    const { config, schedule, results } = dependencies;
+    const { state } = results;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
     this.runs = new RunStore(state, manifest);
@@ -283,7 +284,7 @@ export class Session {
   /** Makes the barrier's entry and the records of its run durable, in one transaction. */
   #persist(node: Node, entry: Uint8Array | undefined, records: RunRecords | null): void {
     if (!entry && !records) return;
-    const { state } = this.dependencies;
+    const { state } = this.dependencies.results;
     state.transaction(() => {
       if (records) this.runs.store(records, records.claims, node.neededRuns(records.epoch));
       if (entry) state.setPieces(this.#barrierName, [entry]);
@@ -446,12 +447,12 @@ export class Session {
   }
 
   #begin({ epoch, run, isLate }: BeginOutput, node: Node): void {
-    const { log, fail, state } = this.dependencies;
+    const { log, fail, results } = this.dependencies;
     this.#toBegin = null;
     this.#stored ??= {
       epoch,
       run,
-      claims: this.runs.load({ epoch, run }, node.bases) ?? state.throwDamaged(),
+      claims: this.runs.load({ epoch, run }, node.bases) ?? results.state.throwDamaged(),
     };
     const { claims, info = countsOf(claims) } = this.#stored;
     this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? monotonicTime() };

@@ -1,4 +1,3 @@
-import type { StateFile } from '../../host/storage/state-file.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import type { Node } from '../epochs/node.js';
 import type { ServiceCalls } from '../service/job.js';
@@ -20,7 +19,6 @@ export interface ConnectedBank {
 
 /** The parts of the service and of its main job that a session uses. They outlive the session. */
 export interface SessionDependencies extends ServiceCalls {
-  readonly state: StateFile;
   readonly results: ResultWriter;
   readonly schedule: Schedule;
 }

@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { u53 } from '../../../src/crypto/encoding/encoding.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
@@ -61,4 +61,7 @@ it.each([
   state.close();
   damage();
   expect(() => [...state.pieces('text')]).toThrow('node.sqlite: it is truncated or damaged; remove it');
+  rmSync(state.path);
+  state.set('number', u53, 1);
+  expect(numberIn(folder.path)).toBe(1);
 });

@@ -62,6 +62,7 @@ function setPublished(folder: string, published: number): void {
   const writer = new ResultWriter({ directory: world.at(folder), results: '', ledger: '' });
   writer.progress.published = published;
   writer.save();
+  writer.state.close();
 }
 
 /** Checks that a bank's own files yield a valid receipt, once it has the signatures of f + 1. */

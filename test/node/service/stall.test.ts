@@ -18,10 +18,9 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
   const alert = vi.fn();
   const dependencies = {
     config: { bank: 'a', directory, epochs: { follow: [] } },
-    state: new StateFile(directory),
     log: { alert },
     monitor: { output() {} },
-    results: { progress: { served: 0 } },
+    results: { state: new StateFile(directory), progress: { served: 0 } },
     schedule: { due: () => 0 },
     isRequested: () => true,
   };
