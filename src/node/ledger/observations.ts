@@ -22,13 +22,13 @@ import { parseJsonAs, readJsonAs } from './files.js';
 import type { LineHistory, LineVersion } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
-export const OBSERVATIONS_FILE = 'sightings.json';
+export const OBSERVATIONS_FILE = 'observations.json';
 
 /** The file with an epoch's agreed draft, by which promises are judged. */
 export const DRAFT_FILE = 'draft.json';
 
 /** Returns the folder of the `LineHistory` in which a node keeps its observations. */
-export const observationsFolder = (results: string): string => join(results, 'sightings');
+export const observationsFolder = (results: string): string => join(results, 'observations');
 
 /** Returns the SHA-256 digest of a text, in hexadecimal. */
 export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -119,7 +119,7 @@ export function readObservations(folder: string, history: LineHistory): Observat
     unlessRefused(() => history.read(stored.changedIn)) ??
     inputError(
       join(folder, OBSERVATIONS_FILE),
-      'its breaks in results/sightings are missing, damaged or unreadable; restore that folder, or delete this file to go on without them',
+      'its breaks in results/observations are missing, damaged or unreadable; restore that folder, or delete this file to go on without them',
     );
   if (!parsedVersions.has(version)) {
     const items = version.lines.map((line) => parseJsonAs(lineShape, line, folder));

@@ -170,7 +170,7 @@ describe('canary values', () => {
     expect(all['epoch.json']).toContain('leaves out 1 row');
     expect(all['changes.csv']).not.toContain('filtered');
     expect(leaking(all)).toEqual(['changes.csv']);
-    expect(leaking(filesIn('a/results/sightings'))).toEqual([]);
+    expect(leaking(filesIn('a/results/observations'))).toEqual([]);
     for (const bank of 'ab') await said('export', '--config', `${bank}/node.json`, '--out', `${bank}/out`);
     expect(leaking(filesIn('a/out'))).toEqual(['breaks-unmasked.csv', 'reconciled.csv', 'tree.bin']);
     expect(leaking(filesIn('b/out'))).toEqual(['reconciled.csv', 'tree.bin']);

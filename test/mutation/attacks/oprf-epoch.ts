@@ -123,7 +123,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         ).verdict,
     );
   const observations = ({ manifest, sealed }: EpochRun) =>
-    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]!).get('sightings.json')!).breaks.map(
+    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]!).get('observations.json')!).breaks.map(
       (seen: { secret: { identity: string } }) => [seen.secret.identity, seen],
     );
 

@@ -102,6 +102,6 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
   rmSync(world.at('a/results/seals/000000/draft.json'));
   expect((await ledgerOfA()).promises()).toMatchObject(unproven('no draft.json of epoch 0'));
 
-  rmSync(world.at('a/results/sightings'), { recursive: true });
+  rmSync(world.at('a/results/observations'), { recursive: true });
   await expect(ledgerOfA()).rejects.toThrow('restore that folder');
 }, 300_000);

@@ -132,15 +132,15 @@ describe('nodes in service', () => {
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
     expect(readdirSync(world.at('c/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
       '000001',
+      'observations',
       'seals',
-      'sightings',
     ]);
     expect(readdirSync(world.at('d/results'))).toEqual([
       '000000',
       '000000.signers.json',
       '000001',
       '000001.signers.json',
-      'sightings',
+      'observations',
     ]);
     await expectReceipt('d', 1);
     expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toHaveLength(8);
