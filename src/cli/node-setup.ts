@@ -22,15 +22,50 @@ import { inspectNode } from '../node/jobs/inspect.js';
 import { expectCanSucceed, genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
 import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
-import { address, CheckedFile, configSchema, epochsSchema, formatProblem, hasLog, parseHostPort, replicationSchema, storeFolder, strictSection } from '../node/service/config.js';
+import {
+  address,
+  CheckedFile,
+  configSchema,
+  epochsSchema,
+  formatProblem,
+  hasLog,
+  parseHostPort,
+  replicationSchema,
+  sharedNatsSchema,
+  storeFolder,
+  strictSection,
+} from '../node/service/config.js';
 import type { NodeSetup } from '../node/service/job.js';
-import { type ConsortiumConfiguration, configurationsUpTo, epochsWith, latestConfiguration, nextConfiguration, reconfigurationFile } from '../node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  epochsWith,
+  latestConfiguration,
+  nextConfiguration,
+  reconfigurationFile,
+} from '../node/service/reconfiguration.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
-import { admissionFile, invitationDocument, invitationFile, readInvitation } from '../node/setup/invitation.js';
-import { changeName, fingerprintOf, type MembershipChange, successorTerms } from '../node/setup/membership.js';
-import { exchangePartitions, expectPortRanges, partitionAddress, partitionConfig, partitionsFile } from '../node/setup/partitions.js';
+import {
+  admissionFile,
+  invitationDocument,
+  invitationFile,
+  readInvitation,
+} from '../node/setup/invitation.js';
+import {
+  changeName,
+  fingerprintOf,
+  type MembershipChange,
+  successorTerms,
+} from '../node/setup/membership.js';
+import {
+  exchangePartitions,
+  expectPortRanges,
+  partitionAddress,
+  partitionConfig,
+  partitionsFile,
+} from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { BankStore } from '../node/storage/store.js';
 import { consortiumLines, showPrivacyNotice } from '../report/text/consortium-lines.js';
@@ -62,8 +97,8 @@ and so on. A schema with "matching" needs no profile and no "records".
 With "partitions", a fourth round makes the manifests of all partitions, and
 each gets a node's folder. In --data, {partition} stands for its index.
 
-Leave out --data if a program passes the records to openBank. If programs also
-bring their own transport, write "transport": "custom" and list "banks" by name.
+Leave out --data if a program passes the records to openBank. If "transport"
+is "nats", or "custom" because programs bring their own, list "banks" by name.
 ${PASSWORD_HELP}`;
 
 const JOIN_HELP = `
@@ -138,7 +173,7 @@ export function defineSetupCommands(node: Command): void {
     .action(joinConsortium);
   changing('add-bank')
     .description('Admit a bank that runs `concordat node join`.')
-    .option('--address <host:port>', 'where the node of that bank listens (not with a custom transport)')
+    .option('--address <host:port>', 'where the node of that bank listens (only for the transport tls)')
     .requiredOption(
       '--fingerprint <hex>',
       'the fingerprint of its keys, received by another channel than the files',
@@ -181,6 +216,7 @@ export const consortiumSchema = strictSection({
     v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
   ),
   transport: configSchema.entries.transport,
+  nats: v.optional(sharedNatsSchema),
   epochs: v.optional(epochsSchema),
   replication: v.optional(replicationSchema),
 });
@@ -193,8 +229,10 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const peers = Array.isArray(terms.banks) ? undefined : terms.banks;
   const ids = names.map((id) => expectName(id, `${file}: banks`));
   if (new Set(ids).size < ids.length) usageError(`${file}: banks names a bank twice`);
-  if (!peers && terms.transport !== 'custom')
-    usageError(`${file}: banks needs the address of each bank, unless "transport" is "custom"`);
+  if (!peers && terms.transport === 'tls')
+    usageError(`${file}: banks needs the address of each bank, unless "transport" is "nats" or "custom"`);
+  if ((terms.transport === 'nats') !== Boolean(terms.nats))
+    usageError(`${file}: "transport": "nats" and the section "nats" need each other`);
   if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   const beside = (path: string): string => resolve(dirname(file), path);
   const whole = readTableSchema(terms.schema && beside(terms.schema), ids);
@@ -226,6 +264,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   }).finally(() => secrets.erase());
   const config = {
     transport: terms.transport,
+    nats: terms.nats,
     peers,
     epochs: terms.epochs,
     replication: terms.replication && { ...terms.replication, machine },
@@ -263,8 +302,8 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     warn(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
     const file = invitationFile(exchange);
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
-    const { inForce, roles, peers, transport, epochs, services } = invitation;
-    const isInvited = transport === 'custom' || Object.hasOwn(peers, bank);
+    const { inForce, roles, peers, transport, nats, epochs, services } = invitation;
+    const isInvited = transport !== 'tls' || Object.hasOwn(peers, bank);
     if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
     if (services.includes('log') !== Boolean(machine))
@@ -295,7 +334,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
       ? { machine, firstEpoch: invitation.logFirstEpoch }
       : undefined;
     const proofKeys = manifest.proofs ? 'proving.zkey' : undefined;
-    await folder.finish(next, { transport, peers, epochs, replication, proofKeys }, [
+    await folder.finish(next, { transport, nats, peers, epochs, replication, proofKeys }, [
       ...invitation.reconfigurations,
       json,
     ]);
@@ -307,6 +346,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
 /** The members of `node.json` that follow from what the banks agreed. */
 interface AgreedConfig {
   readonly transport: string;
+  readonly nats: v.InferOutput<typeof sharedNatsSchema> | undefined;
   readonly peers: Readonly<Record<string, string>> | undefined;
   readonly epochs: object | undefined;
   readonly replication: { readonly machine: string | undefined } | undefined;
@@ -413,6 +453,7 @@ class NewNodeFolder {
         agreed.peers && Object.fromEntries(Object.entries(agreed.peers).map(([id, at]) => [id, shift(at)]));
       await this.#writeNode(partitionConfig(path, index), own, genesisConfiguration(manifest), {
         ...agreed,
+        nats: agreed.nats && { ...agreed.nats, prefix: `${agreed.nats.prefix}.${index}` },
         peers,
       });
     }
@@ -465,7 +506,8 @@ class NewNodeFolder {
         ...this.#limit,
       },
       transport: agreed.transport,
-      ...(agreed.transport !== 'custom' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
+      nats: agreed.nats,
+      ...(agreed.transport === 'tls' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
       data: data && { source: isUrl(data) ? data : resolve(data) },
       epochs: agreed.epochs,
       replication: agreed.replication,
@@ -547,8 +589,10 @@ async function signSuccessor(
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))
     usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
-  if (change.type === 'add' && (config.transport === 'custom') !== (address === undefined))
-    usageError(address ? '--address has no effect with a custom transport' : '--address is required');
+  if (change.type === 'add' && (config.transport !== 'tls') !== (address === undefined))
+    usageError(
+      address ? `--address has no effect with the transport ${config.transport}` : '--address is required',
+    );
   const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
   if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);

@@ -173,6 +173,7 @@ const BANK: Area = {
     LINK_OPTION: 'Correct that option. `concordat node check` checks `listen` and `peers`.',
     LINK_LISTEN:
       'Stop the process that has the port, which may be a second copy of the node, or change `listen`. For a pipe, check the broker.',
+    LINK_PACKAGE_MISSING: INSTALL,
     LINK_STARTED: 'Create a new transport for each start, and run only one for each manifest on a port.',
   },
 };

@@ -85,6 +85,20 @@ export const replicationSchema = strictSection({
   firstEpoch: v.optional(integerIn(0)),
 });
 
+const natsServer = v.custom<string>(
+  (url) => typeof url === 'string' && parseHostPort(/^(?:nats|tls):\/\/(.*)$/.exec(url)?.[1] ?? '') !== null,
+  'must be tls://host:port or nats://host:port, without credentials',
+);
+
+/** The schema of the members of the `nats` section that all banks share. It names no file. */
+export const sharedNatsSchema = strictSection({
+  servers: v.pipe(v.array(natsServer, 'must be a list of servers'), v.nonEmpty('must not be empty')),
+  prefix: v.optional(
+    v.pipe(text, v.regex(/^[\w-]+(\.[\w-]+)*$/, 'must be a subject without wildcards, such as banks.fx')),
+    'concordat',
+  ),
+});
+
 /** The schema of `node.json`. Relative paths are resolved against its folder. */
 export const configSchema = strictSection({
   bank: text,
@@ -102,7 +116,16 @@ export const configSchema = strictSection({
   unmaskedBreaks: v.optional(flag, false),
   maxSurplusRows: v.optional(integerIn(0)),
   successors: v.optional(text, 'successors'),
-  transport: v.optional(oneOf(['tls', 'custom']), 'tls'),
+  transport: v.optional(oneOf(['tls', 'nats', 'custom']), 'tls'),
+  nats: v.optional(
+    strictSection({
+      ...sharedNatsSchema.entries,
+      credentialsFile: v.optional(text),
+      caFile: v.optional(text),
+      certFile: v.optional(text),
+      keyFile: v.optional(text),
+    }),
+  ),
   listen: v.optional(address),
   peers: v.optional(v.record(text, address, 'must be an object of addresses by bank'), {}),
   data: v.optional(
@@ -266,6 +289,7 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);
   anchor(valid.data, 'source');
   anchor(valid.replication, 'machine');
+  anchor(valid.nats, 'credentialsFile', 'caFile', 'certFile', 'keyFile');
   anchor(valid.http, 'tokenFile');
   return checked;
 }

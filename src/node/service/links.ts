@@ -3,6 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type Channel, channelRefusal, decodeFrame } from '../../host/transport/channels.js';
+import { NatsPipe } from '../../host/transport/pipe/nats.js';
 import { tlsTransport } from '../../host/transport/tls.js';
 import type { Transport } from '../../host/transport/transport.js';
 import {
@@ -30,7 +31,7 @@ interface LinksOptions {
   readonly manifest: Manifest;
   readonly secrets: BankSecrets;
   readonly config: NodeConfig;
-  /** The caller's transport, if there is one. */
+  /** The transport, unless it is TLS between the addresses in the settings. */
   readonly transport: TransportFactory | undefined;
   /** The channels that some job serves. A frame of any other is refused. */
   readonly channels: readonly Channel[];
@@ -112,8 +113,8 @@ export class SessionLinks {
 }
 
 /**
- * Returns the function that creates a session's links, over the caller's transport if there is one, and
- * otherwise over the one that the settings describe.
+ * Returns the function that creates a session's links, over the given transport if there is one, and
+ * otherwise over TLS between the addresses in the settings.
  */
 function linkFactoryOf(
   transport: TransportFactory | undefined,
@@ -127,6 +128,14 @@ function linkFactoryOf(
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
     return tcp.links({ onEvent, ...membership, bank });
   };
+}
+
+/** Returns the pipe through the NATS servers of the settings, with its events in the log. */
+export function natsPipeOf(settings: NonNullable<NodeConfig['nats']>, log: NodeLog): NatsPipe {
+  return new NatsPipe(settings, (server, problem) => {
+    if (problem === null) log.throttled('info', 'NATS connected', { server }, MAX_LOGGED_FLAPS);
+    else log.alert('warn', 'NATS failed', { peer: server, reason: `${server}: ${problem}` });
+  });
 }
 
 /**

@@ -11,6 +11,8 @@ import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reco
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
+import type { NatsPipe } from '../../host/transport/pipe/nats.js';
+import { secureTransport } from '../../host/transport/pipe/secure-transport.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
@@ -21,7 +23,7 @@ import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, readConfig } from './config.js';
 import type { CreateJobs, Job, JobContext, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
-import { SessionLinks } from './links.js';
+import { natsPipeOf, SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
@@ -64,6 +66,9 @@ export class NodeService {
   readonly monitor: Monitor;
   readonly jobs: ReturnType<CreateJobs>;
   readonly #main: MainJob;
+  /** The connection to NATS, if the settings ask for one. It outlasts the sessions. */
+  readonly #nats: NatsPipe | null;
+  readonly #transport: NodeSetup['transport'];
   #config: NodeConfig;
   #consortium: ConsortiumConfiguration;
   /** The verified configuration to which the node switches once its jobs let it, with its settings. */
@@ -90,6 +95,9 @@ export class NodeService {
     private readonly options: ServiceOptions = {},
   ) {
     this.#config = setup.config;
+    const { nats } = setup.config;
+    this.#nats = nats && !setup.transport ? natsPipeOf(nats, log) : null;
+    this.#transport = this.#nats ? secureTransport(this.#nats) : setup.transport;
     this.#logState = options.log;
     this.monitor = new Monitor(setup.config.bank, () => this.#status());
     this.jobs = setup.createJobs({ setup, log, monitor: this.monitor, cut: options.cut });
@@ -153,7 +161,11 @@ export class NodeService {
    * @returns false if results remain unwritten, or if the epoch of `once` did not yield the sealed rows
    * @throws any error that is not transient
    */
-  async run(): Promise<boolean> {
+  run(): Promise<boolean> {
+    return this.#runSessions().finally(() => this.#nats?.close());
+  }
+
+  async #runSessions(): Promise<boolean> {
     this.#eraseShares();
     while (this.#stopAt === null && this.#consortium.manifest.indexOf(this.#config.bank) >= 0) {
       try {
@@ -227,7 +239,7 @@ export class NodeService {
       this.#logState = undefined;
       if (this.#stopAt !== null) return;
       this.log.write('info', 'listening', {
-        listen: this.setup.transport ? null : config.listen,
+        listen: this.#transport ? null : config.listen,
         consortiumId: toHex(consortium.manifest.consortiumId),
       });
       await this.#main.resume();
@@ -257,7 +269,7 @@ export class NodeService {
       manifest: this.#consortium.manifest,
       secrets,
       config: this.#config,
-      transport: this.setup.transport,
+      transport: this.#transport,
       channels: this.jobs.flatMap(({ channels }) => channels),
       log: this.log,
       monitor: this.monitor,
@@ -331,7 +343,7 @@ export class NodeService {
     const checked = readConfig(this.setup.source);
     const { peers, data } = checked.orThrow();
     for (const { id } of consortium.manifest.banks)
-      if (id !== bank && !this.setup.transport && !Object.hasOwn(peers, id))
+      if (id !== bank && !this.#transport && !Object.hasOwn(peers, id))
         usageError(`${checked.file}: peers has no address of ${id}`);
     expectProver({ ...this.setup.proving, manifest: consortium.manifest });
     (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
@@ -417,7 +429,9 @@ export class NodeService {
     const { manifest, chain } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
     const [failedWork] = this.#retryAt.keys();
-    const reason = failedWork ?? this.#links?.rejection() ?? this.#firstOf((job) => job.notReadyReason);
+    const linkProblem =
+      this.#nats?.isConnected === false ? 'it has no connection to NATS' : this.#links?.rejection();
+    const reason = failedWork ?? linkProblem ?? this.#firstOf((job) => job.notReadyReason);
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,

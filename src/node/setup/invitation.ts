@@ -18,6 +18,7 @@ import {
   epochsSchema,
   type NodeConfig,
   replicationSchema,
+  sharedNatsSchema,
   strictSection,
 } from '../service/config.js';
 import {
@@ -39,6 +40,7 @@ const invitationSchema = strictSection({
   services: v.array(v.picklist(SERVICES), `must be a list of ${SERVICES.join(', ')}`),
   peers: v.record(v.string(), address, 'must be an object of addresses by bank'),
   transport: configSchema.entries.transport,
+  nats: v.optional(sharedNatsSchema),
   epochs: strictSection({ cron: epochsSchema.entries.cron, timezone: epochsSchema.entries.timezone }),
   logFirstEpoch: replicationSchema.entries.firstEpoch,
   genesis: v.unknown(),
@@ -66,6 +68,7 @@ export function invitationDocument(
     services: SERVICES.filter((service) => configured[service]),
     peers: { [config.bank]: config.listen, ...config.peers },
     transport: config.transport,
+    nats: config.nats && { servers: config.nats.servers, prefix: config.nats.prefix },
     epochs: { cron: config.epochs.cron, timezone: config.epochs.timezone },
     logFirstEpoch: config.replication?.firstEpoch,
     genesis: manifestDocument(genesis!.manifest),

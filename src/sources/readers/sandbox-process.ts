@@ -13,7 +13,7 @@ const KINDS: Record<
   readonly [packages: string, load: () => Promise<{ decode: Decode }>]
 > = {
   xlsx: ['yauzl saxes', () => import('./xlsx/decoder.js')],
-  parquet: ['hyparquet@1.35.0 fzstd', () => import('./parquet/decoder.js')],
+  parquet: ['hyparquet@1.35.0', () => import('./parquet/decoder.js')],
   duckdb: ['@duckdb/node-api@1.5.6-r.1', () => import('./duckdb/decoder.js')],
 };
 

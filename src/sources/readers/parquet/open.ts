@@ -1,5 +1,5 @@
 /**
- * The reader for Parquet files. It needs the optional packages `hyparquet` and `fzstd`, and for files
+ * The reader for Parquet files. It needs the optional package `hyparquet`, and for files
  * that are compressed with LZ4 also `lz4-napi`.
  *
  * @module concordat/sources/parquet

@@ -1,22 +1,19 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { connect } from '@nats-io/transport-node';
+import { connect, nkeys } from '@nats-io/transport-node';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { MessagePipe } from '../../../../src/host/transport/pipe/secure-transport.js';
+import { manifestDocument } from '../../../../src/consortium/manifest/documents.js';
+import { NatsPipe } from '../../../../src/host/transport/pipe/nats.js';
+import { inspectNode } from '../../../../src/node/jobs/inspect.js';
 import { build, ROOT } from '../../../cli/built.js';
-import { Folder } from '../../../cli/folder.js';
+import { founded, KEYS, until, World } from '../../../node/service/world.js';
 import { reservePort } from '../../../ports.js';
 import { transportConformance } from '../conformance/conformance.js';
+import { NATS_SERVER, startNatsServer } from './nats-server.js';
 
-/** If the variable names the server, a missing server fails the tests instead of skipping them. */
-const NATS_SERVER =
-  process.env.NATS_SERVER ||
-  [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin']
-    .map((folder) => join(folder, 'nats-server'))
-    .find(existsSync);
 const EXAMPLE = join(ROOT, 'examples/nats');
 const BANKS = ['north', 'south', 'east', 'west'];
 
@@ -32,12 +29,20 @@ function start(program: string, args: readonly string[], cwd?: string) {
   return run;
 }
 
-async function startServer(port: number) {
-  const server = start(NATS_SERVER!, ['--addr', '127.0.0.1', '--port', String(port)]);
-  const isReady = () => server.stderr.includes('Server is ready');
-  await Promise.race([server.closed, vi.waitUntil(isReady, { timeout: 60_000, interval: 20 })]);
-  expect(isReady(), server.stderr).toBe(true);
+async function startServer(port: number, ...options: string[]) {
+  const server = await startNatsServer(port, ...options);
+  children.push(server.child);
   return server;
+}
+
+/** Returns a folder for the nodes of one test. */
+function newWorld(): World {
+  const world = new World();
+  onTestFinished(async () => {
+    await world.halt();
+    world.remove();
+  });
+  return world;
 }
 
 /** Returns the number of TCP sockets on which a process listens. It needs Linux. */
@@ -58,15 +63,38 @@ function listeningSockets({ pid }: ChildProcess): number {
   }).length;
 }
 
-it('the bank over NATS has at most 40 lines', () => {
-  expect(readFileSync(join(EXAMPLE, 'bank.mjs'), 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(
-    40,
-  );
+it('the check of a node names each mistake in the settings of NATS, and no secret', async () => {
+  const world = newWorld();
+  const servers = ['tls://nats.example:4222'];
+  chmodSync(world.write('open', 'hunter2'), 0o644);
+  world.secret('lines', 'user\nhunter2');
+  const creds = (seed: string) =>
+    `-----BEGIN NATS USER JWT-----\na.b.c\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
+  world.secret('broken.creds', creds('hunter2'));
+  world.secret('whole.creds', creds(new TextDecoder().decode(nkeys.createUser().getSeed())));
+  await world.configure({ transport: 'nats', listen: undefined, peers: undefined });
+  for (const [nats, expected] of [
+    [undefined, /^is missing$/],
+    [{ servers: ['nats://user:hunter2@host:4222'] }, /without credentials/],
+    [{ servers, prefix: 'banks.*' }, /without wildcards/],
+    [{ servers, certFile: '../open' }, /both certFile and keyFile/],
+    [{ servers, caFile: 'none' }, /no such file/],
+    [{ servers, credentialsFile: '../open' }, /chmod/],
+    [{ servers, credentialsFile: '../lines' }, /user:password/],
+    [{ servers, credentialsFile: '../broken.creds' }, /not a whole/],
+    [{ servers, credentialsFile: '../whole.creds' }, /^$/],
+  ] as const) {
+    world.alter('a/node.json', { nats });
+    const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new' });
+    const reasons = problems.map(({ reason }) => reason).join();
+    expect(reasons).toMatch(expected);
+    expect(reasons).not.toContain('hunter2');
+  }
 });
 
 describe('over a real NATS server', () => {
   let port: number;
-  let server: ReturnType<typeof start>;
+  let server: Awaited<ReturnType<typeof startServer>>;
   beforeEach(async ({ skip }) => {
     if (!NATS_SERVER) skip('nats-server is not installed: put it on the PATH, or name it in NATS_SERVER');
     port = await reservePort();
@@ -80,22 +108,24 @@ describe('over a real NATS server', () => {
     timeout: 300_000,
   }, async () => {
     build();
-    const folder = new Folder();
-    onTestFinished(() => folder.remove());
+    const folder = newWorld();
     cpSync(EXAMPLE, folder.path, { recursive: true });
     // The long wait keeps every bank in every epoch, however slow the machine is.
-    folder.alter('consortium.json', { epochs: { cron: '*/2 * * * * *', gatherMs: 120_000 } });
-    const node = (...args: string[]) => start(process.execPath, args, folder.path);
-    const init = [join(ROOT, 'dist/cli/main.js'), 'node', 'init', 'consortium.json', '--kdf-cost', '10'];
-    for (const setup of BANKS.map((bank) => node(...init, '--bank', bank)))
+    folder.alter('consortium.json', {
+      nats: { servers: [`nats://127.0.0.1:${port}`] },
+      epochs: { cron: '*/2 * * * * *', gatherMs: 120_000 },
+    });
+    const node = (...args: string[]) =>
+      start(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...args], folder.path);
+    const own = (bank: string) => ['--bank', bank, '--data', 'accounts.csv', '--kdf-cost', '10'];
+    for (const setup of BANKS.map((bank) => node('init', 'consortium.json', ...own(bank))))
       expect((await setup.closed)[0], setup.stderr).toBe(0);
 
-    const banks = BANKS.map((bank) =>
-      node(join(EXAMPLE, 'bank.mjs'), `${bank}/node.json`, `127.0.0.1:${port}`),
-    );
+    const banks = BANKS.map((bank) => node('--config', `${bank}/node.json`));
+    const written = () =>
+      banks.map(({ lines }) => lines.filter((line) => line.includes('results written')).length);
     const sealed = async (epochs: number) => {
-      const isDone = () =>
-        banks.every(({ lines }) => lines.length >= epochs) || banks.some(({ stderr }) => stderr);
+      const isDone = () => Math.min(...written()) >= epochs || banks.some(({ stderr }) => stderr);
       await vi.waitUntil(isDone, { timeout: 120_000, interval: 20 });
       expect(banks.map(({ stderr }) => stderr).join('')).toBe('');
     };
@@ -111,35 +141,104 @@ describe('over a real NATS server', () => {
     });
     await server.closed;
     // The next epoch may have been decided already, but the one after it needs the new server.
-    const epochs = Math.max(...banks.map(({ lines }) => lines.length)) + 2;
+    const epochs = Math.max(...written()) + 2;
     await startServer(port);
     await sealed(epochs);
 
-    const results = banks.map(({ lines }) => lines.slice(0, epochs).map((line) => JSON.parse(line)));
-    for (const [epoch, { root }] of results[0]!.entries()) {
-      expect(root).toMatch(/^[0-9a-f]{64}$/);
-      for (const each of results) expect(each[epoch]).toMatchObject({ epoch, root });
-    }
-    for (const each of results)
-      expect(each.at(-1).rows).toEqual([
-        { id: '1', balance: '12.50' },
-        { id: '2', balance: '7.00' },
-      ]);
+    for (let epoch = 0; epoch < epochs; epoch++) await folder.sealed(BANKS, epoch);
+    for (const bank of BANKS) expect(folder.table(bank, epochs - 1)).toMatch(/1,12\.50/);
 
-    // The programs end by themselves once their banks are closed.
     for (const { child } of banks) child.kill('SIGINT');
     for (const { closed, stderr } of banks) expect(await closed, stderr).toEqual([0, null]);
   });
 
-  async function pipe(name: string): Promise<MessagePipe> {
-    const nats = await connect({ servers: `127.0.0.1:${port}`, reconnect: false });
-    onTestFinished(() => nats.close());
-    return {
-      maxPieceBytes: nats.info!.max_payload,
-      send: (to, bytes) => nats.publish(to, bytes),
-      onMessage: (handler) => nats.subscribe(name, { callback: (_, message) => handler(message.data) }),
+  it('a bank joins without an address, and gets the servers but no credentials', {
+    timeout: 300_000,
+  }, async () => {
+    build();
+    const world = newWorld();
+    const nats = { servers: [`nats://127.0.0.1:${port}`], prefix: 'banks.fx' };
+    world.secret('token', 'hunter2');
+    await world.configure({
+      transport: 'nats',
+      nats: { ...nats, credentialsFile: '../token' },
+      listen: undefined,
+      peers: undefined,
+    });
+    world.write('a/manifest.json', manifestDocument(founded(KEYS.slice(0, 1))));
+    await world.start('a', { log: 'new' });
+    world.request('a');
+    await world.sealed('a', 0);
+    const node = (words: string) =>
+      start(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...words.split(' ')], world.path);
+    const joining = node('join --bank e --data a/data.csv --kdf-cost 10 --password-file password');
+    const fingerprint = await until(() => /fingerprint of e: (\w+)/.exec(joining.stderr)?.[1]);
+    const adding = node(`add-bank e --config a/node.json --epoch 1 --fingerprint ${fingerprint}`);
+    for (const command of [adding, joining]) expect((await command.closed)[0], command.stderr).toBe(0);
+    expect(world.json('e/node.json').nats).toEqual(nats);
+    await world.start('e');
+    await until(() => world.nodes.get('e')!.service.monitor.status().linked.includes('a'));
+  });
+
+  it('a node waits for a server, insists on TLS, and takes up corrected credentials and permissions', async () => {
+    const world = newWorld();
+    const request =
+      'req -x509 -newkey ed25519 -nodes -keyout key.pem -out cert.pem -subj /CN=test -addext subjectAltName=IP:127.0.0.1';
+    execFileSync('openssl', request.split(' '), { cwd: world.path, stdio: 'ignore' });
+    const securePort = await reservePort();
+    const nats = {
+      servers: [port, securePort].map((each) => `tls://127.0.0.1:${each}`),
+      credentialsFile: '../login',
+      caFile: '../cert.pem',
+      certFile: '../cert.pem',
+      keyFile: '../key.pem',
     };
+    world.secret('login', 'bank:hunter1\n');
+    await world.configure({ transport: 'nats', nats, listen: undefined, peers: undefined });
+    await world.start('a', { log: 'new' });
+    const { monitor } = world.nodes.get('a')!.service;
+    const noticed = (pattern: RegExp) => until(() => monitor.notices.some(({ text }) => pattern.test(text)));
+    await noticed(/connection refused/);
+    await noticed(new RegExp(`${port}: .*tls`));
+    expect(monitor.notReadyReasons).toContain('it has no connection to NATS');
+
+    const allow = (subscribe: string) =>
+      world.write('nats.conf', {
+        tls: {
+          cert_file: world.at('cert.pem'),
+          key_file: world.at('key.pem'),
+          ca_file: world.at('cert.pem'),
+          verify: true,
+        },
+        authorization: { users: [{ user: 'bank', password: 'hunter:2', permissions: { subscribe } }] },
+      });
+    const secure = await startServer(securePort, '--config', allow('other'));
+    await noticed(/Authorization Violation/);
+    world.secret('login', 'bank:hunter:2\n');
+    await noticed(/Permissions Violation/);
+    allow('concordat.*');
+    secure.child.kill('SIGHUP');
+    await world.start('b', { log: 'new' });
+    await until(() => monitor.status().linked.includes('b'));
+    expect(JSON.stringify([world.lines, monitor.notices])).not.toContain('hunter');
+  });
+
+  async function pipe(): Promise<NatsPipe> {
+    const nats = new NatsPipe({ servers: [`nats://127.0.0.1:${port}`], prefix: 'test' }, () => {});
+    onTestFinished(() => nats.close());
+    return nats;
   }
+
+  it('a bank whose name has wildcards or spaces gets only its own messages', async () => {
+    const nats = await pipe();
+    const received: number[] = [];
+    await nats.onMessage((bytes) => received.push(...bytes), 'Zürich AG.*');
+    await until(() => nats.isConnected);
+    nats.send('Zürich AG.x', Uint8Array.of(1));
+    nats.send('Zürich AG.*', Uint8Array.of(2));
+    await until(() => received.length);
+    expect(received).toEqual([2]);
+  });
 
   for (const { name, run } of transportConformance({ pipe })) it(name, run);
 });
