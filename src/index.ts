@@ -44,8 +44,8 @@ export type { KeyInput, PartialRow, Row, RowInput, RowKey } from './data/schema/
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema, parseSchema } from './data/schema/schema-json.js';
 export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
+export type { ReconcileProgress } from './dry-run/run-locally.js';
 export type { DatasetsByBank } from './protocol/local/options.js';
-export type { ReconcileProgress } from './protocol/local/run-locally.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { verifySeal } from './protocol/seal/verify-seal.js';
 export { type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';

@@ -5,8 +5,8 @@ import type { ColumnStatistics } from './data/outcome/named-statistics.js';
 import type { ReconciledTable } from './data/outcome/reconciled-table.js';
 import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
+import type { ReconcileProgress } from './dry-run/run-locally.js';
 import type { DatasetsByBank } from './protocol/local/options.js';
-import type { ReconcileProgress } from './protocol/local/run-locally.js';
 import type { SealDocument } from './protocol/seal/documents.js';
 import type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
 
@@ -166,8 +166,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     { statisticsByName },
   ] = await Promise.all([
     import('./protocol/local/options.js'),
-    import('./protocol/local/run-locally.js'),
-    import('./protocol/local/local-receipts.js'),
+    import('./dry-run/run-locally.js'),
+    import('./dry-run/local-receipts.js'),
     import('./consortium/manifest/documents.js'),
     import('./protocol/seal/documents.js'),
     import('./report/model/revealed.js'),

@@ -195,7 +195,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sim/hosts/oprf-rounds.test.ts',
   'test/cli/settings.test.ts',
   'test/replication/core/log/attacks.test.ts',
-  'test/protocol/local/run-locally.test.ts',
+  'test/dry-run/run-locally.test.ts',
   'test/replication/node/host.test.ts',
   'test/cli/commands/oprf-key.test.ts',
   'test/sources/files.test.ts',

@@ -31,10 +31,10 @@ import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../../src/protocol/seal/seal.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
-import { combineAdversaries } from '../../src/sim/adversaries/combine.js';
 import { guessingAttack } from '../../src/sim/adversaries/strategies/guessing.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { combineAdversaries } from '../../test/sim/adversaries/combine.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../../test/sim/confidentiality/guess-search.js';
 import { printHeader, printRow } from './markdown.js';
 

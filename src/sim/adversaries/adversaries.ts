@@ -2,7 +2,7 @@
  * The built-in Byzantine strategies.
  *
  * An adversary controls one bank and alters its records, its inputs, its outgoing messages or its whole core.
- * `adversary.ts` defines that interface, and `combine.ts` composes adversaries. `strategies/` has one file
+ * `adversary.ts` defines that interface. `strategies/` has one file
  * for each part of the protocol under attack, and `toolkit/` has the building blocks that several strategies
  * share. To add a strategy, define it in the matching file under `strategies/` and append it to the list
  * below. Campaigns draw from this list by position, so its order determines their scenarios.

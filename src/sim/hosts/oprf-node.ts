@@ -1,6 +1,8 @@
+import type { OutgoingMessage } from '../../consortium/machine/effects.js';
 import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
+import { type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
 import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
@@ -12,7 +14,7 @@ import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import type { NodeEffects } from '../network/world.js';
 import type { OprfCrashPoint } from './consortium-options.js';
-import { completedBeforeCrash, SimulatedProcess } from './process.js';
+import { completedBeforeCrash, HostedProcess, type InputBatch, type SimulatedStep } from './process.js';
 
 /** The OPRF state that a bank's host persists. */
 export interface OprfStorage {
@@ -45,16 +47,25 @@ export interface OprfNodeOptions {
   } | null;
 }
 
+/** A start of the process, or a message. A spoofed message is sent by a Byzantine bank in another bank's name. */
+type OprfInput = { readonly type: 'start' | 'restart' } | (MessageInput & { readonly isSpoofed?: boolean });
+
+interface OprfStep extends SimulatedStep {
+  readonly effects: readonly OprfEffect[];
+  /** The leading effects that are carried out: all of them, unless the host crashes. */
+  readonly done: readonly OprfEffect[];
+}
+
 /** The time without progress after which a client repeats its requests, in Δ. */
 const RETRY_DELTAS = 4;
 /** The time without progress, beyond `disruptionMs`, after which a client gives up for this round, in Δ. */
 const GIVE_UP_DELTAS = 24;
 
 /**
- * The simulated host of one bank's OPRF server and client for one round. It starts from its storage in every round, so a budget
+ * The simulated process of one bank's OPRF server and client for one round. It starts from its storage in every round, so a budget
  * holds only if it was persisted. Cryptographic jobs take no time.
  */
-export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
+export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
   #server!: OprfServer;
   #client!: OprfClient;
   readonly #deltaMs: number;
@@ -62,7 +73,10 @@ export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
   #stalledMs = 0;
 
   constructor(private readonly options: OprfNodeOptions) {
-    super(options.crashes.toReversed());
+    super({
+      peers: options.party.manifest.size,
+      crashes: options.crashes.toReversed().map((crash) => ({ ...crash, during: 'send' })),
+    });
     this.#deltaMs = options.party.manifest.parameters.delta;
   }
 
@@ -72,27 +86,39 @@ export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
   }
 
   start(): NodeEffects {
-    this.#step(this.#boot(), null, true);
-    return this.run();
+    return this.enqueue({ type: 'start' });
   }
 
-  protected reboot(): NodeEffects {
-    this.#step(this.#boot());
-    return this.run();
+  protected onRestart(): NodeEffects {
+    return this.enqueue({ type: 'restart' });
   }
 
-  message(from: number, bytes: Uint8Array, isSpoofed = false): NodeEffects {
-    this.#receive(from, bytes, isSpoofed);
-    return this.run();
-  }
-
-  #receive(from: number, bytes: Uint8Array, isSpoofed = false): void {
+  protected step([input]: InputBatch<OprfInput | TimerInput>): OprfStep | null {
+    if (input.type === 'timer') return this.#retry();
+    if (input.type !== 'message') return this.#stepOf(this.#boot(), null, input.type === 'start');
     const { checker, party } = this.options;
+    const { from, bytes, isSpoofed } = input;
     const received = oprfBodyOf(bytes);
     checker.onDeliver(from, party.bank, bytes);
     if (received?.type === 'request' && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
-    this.#step(this.#runJobs(machine, machine.receive(from, bytes)), received);
+    return this.#stepOf(this.#runJobs(machine, machine.receive(from, bytes)), received);
+  }
+
+  protected override write({ done }: OprfStep): void {
+    for (const effect of done) this.#store(effect);
+  }
+
+  protected report({ effects, done }: OprfStep): void {
+    const { byzantine, checker, party } = this.options;
+    if (byzantine) return;
+    // An answer that was charged but not sent counts as lost by the network. The client may fetch it again in any period.
+    for (const effect of done[0]?.type === 'persist' ? effects : done)
+      if (effect.type === 'send') checker.onSend(party.bank, effect.bytes);
+  }
+
+  protected onCrash(step: OprfStep): void {
+    this.report(step);
   }
 
   /** Creates the server and the client from the storage, and returns the requests for the missing outputs. */
@@ -118,15 +144,15 @@ export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
   }
 
   #scheduleRetry(): void {
-    this.later(RETRY_DELTAS * this.#deltaMs, () => this.#retry(), 'tick');
+    this.host.setTimer('tick', RETRY_DELTAS * this.#deltaMs);
   }
 
-  #retry(): void {
+  #retry(): OprfStep | null {
     this.#stalledMs += RETRY_DELTAS * this.#deltaMs;
     const givesUp = this.#stalledMs > this.options.disruptionMs + GIVE_UP_DELTAS * this.#deltaMs;
-    if (givesUp || this.#client.status.state !== 'asking') return;
+    if (givesUp || this.#client.status.state !== 'asking') return null;
     this.#scheduleRetry();
-    this.#step(this.#runJobs(this.#client, this.#client.tick()));
+    return this.#stepOf(this.#runJobs(this.#client, this.#client.tick()));
   }
 
   /** Runs each job among the effects, and replaces it with the effects of its result. */
@@ -138,29 +164,29 @@ export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
     );
   }
 
-  /** Carries out the effects of one step in their order, up to a crash if one is planned. */
-  #step(effects: readonly OprfEffect[], received: OprfMessageBody | null = null, isFirstStep = false): void {
-    const { byzantine, checker, party } = this.options;
-    const crash = this.countStep();
-    const done = crash ? completedBeforeCrash(effects, crash.share) : effects;
-    for (const effect of done) this.#store(effect);
+  /** Returns the step with these effects, after a planned crash or an attack has been applied to them. */
+  #stepOf(
+    effects: readonly OprfEffect[],
+    received: OprfMessageBody | null = null,
+    isFirstStep = false,
+  ): OprfStep {
+    const { byzantine } = this.options;
+    const point = this.countStep();
+    const done = point ? completedBeforeCrash(effects, point.share) : effects;
     const sends = done.filter((effect) => effect.type === 'send');
-    if (byzantine) {
-      const context: OprfAttackContext = {
-        ...byzantine.tools,
-        received,
-        isFirstStep,
-        later: (deltas, action) => this.later(deltas * this.#deltaMs, () => this.#route(action())),
-        cancel: () => this.#client.cancel(),
-      };
-      this.#route(byzantine.attack?.(sends, context) ?? sends);
-      return;
-    }
-    // An answer that was charged but not sent counts as lost by the network. The client may fetch it again in any period.
-    for (const effect of done[0]?.type === 'persist' ? effects : done)
-      if (effect.type === 'send') checker.onSend(party.bank, effect.bytes);
-    if (crash) this.goDown(crash.downMs);
-    this.#route(sends);
+    const tampered = byzantine?.attack?.(sends, {
+      ...byzantine.tools,
+      received,
+      isFirstStep,
+      later: (deltas, action) =>
+        this.later(deltas * this.#deltaMs, () => {
+          for (const { to, bytes } of this.#route(action())) this.environment.send(to, bytes);
+        }),
+      cancel: () => this.#client.cancel(),
+    });
+    // The messages that the crash prevents are already left out.
+    const crash = point && { ...point, share: 1 };
+    return { effects, done, crash, send: this.#route(tampered ?? sends), timers: [], persist: [] };
   }
 
   /** Keeps the counters, the evidence or the outputs that an effect contains. */
@@ -179,13 +205,15 @@ export class OprfNode extends SimulatedProcess<OprfCrashPoint> {
     this.#scheduleRetry();
   }
 
-  /** Sends messages over the network, except for spoofed ones and those between the bank's own client and server. */
-  #route(sends: readonly OprfSend[]): void {
+  /** Delivers spoofed messages and those between the bank's own client and server. Returns those for the network. */
+  #route(sends: readonly OprfSend[]): OutgoingMessage[] {
     const { party, spoof } = this.options;
+    const outgoing: OutgoingMessage[] = [];
     for (const { to, bytes, as } of sends) {
       if (as !== undefined) spoof({ to, bytes, as });
-      else if (to === party.bank) this.later(0, () => this.#receive(to, bytes));
-      else this.environment.send(to, bytes);
+      else if (to === party.bank) this.later(0, () => this.host.add(messageInput(to, bytes)));
+      else outgoing.push({ to, bytes });
     }
+    return outgoing;
   }
 }

@@ -243,7 +243,10 @@ export class OprfRounds {
         spoof: ({ as, to, bytes }) =>
           world.after(1, () => {
             if (nodes[to] && !world.isDown(to))
-              world.inject(to, this.#observe(to, nodes[to].message(as, bytes, true)));
+              world.inject(
+                to,
+                this.#observe(to, nodes[to].enqueue({ type: 'message', from: as, bytes, isSpoofed: true })),
+              );
           }),
       });
     });

@@ -46,86 +46,15 @@ export interface SimulatedStep extends HostedStep {
 export const completedBeforeCrash = <T>(items: readonly T[], share: number): T[] =>
   items.slice(0, Math.floor(share * (items.length + 1)));
 
-/** A process with planned crashes. It turns what happens in its environment into effects for the world. */
-export abstract class SimulatedProcess<Point extends { readonly step: number } = CrashPoint>
-  implements SimNode
-{
-  /** The number of times that the host has crashed. */
-  crashes = 0;
-  /** The environment since the last restart. */
-  protected environment = new DeterministicEnvironment();
-  readonly #crashPoints: ReadonlyMap<number, Point>;
-  #downMs: number | undefined;
-  #steps = 0;
-  #anonymousTimers = 0;
-
-  /**
-   * @param crashPoints the planned crashes. Of several at the same step, the last one applies.
-   * @param mayCrash returns whether crashes are enabled. A crash point that is reached while they are not is skipped.
-   */
-  constructor(
-    crashPoints: readonly Point[] = [],
-    private readonly mayCrash: () => boolean = () => true,
-  ) {
-    this.#crashPoints = new Map(crashPoints.map((point) => [point.step, point]));
-  }
-
-  abstract start(): NodeEffects;
-
-  abstract message(from: number, bytes: Uint8Array): NodeEffects;
-
-  /** Starts the process again after a crash, in a new environment. */
-  protected abstract reboot(): NodeEffects;
-
-  timer(id: string): NodeEffects {
-    this.environment.expire(id);
-    return this.run();
-  }
-
-  restart(): NodeEffects {
-    this.environment = new DeterministicEnvironment();
-    return this.reboot();
-  }
-
-  /** Counts one step of the state machine, and returns the crash that is planned for it, if any. */
-  protected countStep(): Point | undefined {
-    const point = this.#crashPoints.get(++this.#steps);
-    return point && this.mayCrash() ? point : undefined;
-  }
-
-  /** Crashes the process at the end of {@link run}. The messages that it has sent are still delivered. */
-  protected goDown(downMs: number): void {
-    this.crashes++;
-    this.#downMs = downMs;
-  }
-
-  /** Runs an action in `after` milliseconds, unless the process crashes first. It replaces a timer with the same id. */
-  protected later(after: number, action: () => void, id = `later/${this.#anonymousTimers++}`): void {
-    this.environment.timers.set(id, after, action);
-  }
-
-  /** Does the work that is due now, which by default is all of it. */
-  protected runTurns(): void {
-    this.environment.run();
-  }
-
-  /** Does the work that is due, and returns the effects since the last call. */
-  protected run(): NodeEffects {
-    this.runTurns();
-    const effects = this.environment.take();
-    const downMs = this.#downMs;
-    this.#downMs = undefined;
-    return downMs === undefined ? effects : { send: effects.send, timers: [], downMs };
-  }
-}
-
 /** The options of a {@link HostedProcess}. */
 interface HostedProcessOptions {
   /** The number of nodes that may send to the process. */
   readonly peers: number;
   /** The most inputs in one step; 1 by default. */
   readonly batchInputs?: number;
+  /** The planned crashes. Of several at the same step, the last one applies. */
   readonly crashes?: readonly CrashPoint[];
+  /** Returns whether crashes are enabled. A crash point that is reached while they are not is skipped. */
   readonly mayCrash?: (() => boolean) | undefined;
 }
 
@@ -136,18 +65,28 @@ export type InputBatch<Input> = readonly [Input, ...Input[]];
  * A process that runs its state machine in the same {@link Host} as a real node, on a simulated write-ahead log. An error
  * of the machine is thrown at whoever runs the simulation.
  */
-export abstract class HostedProcess<Input, Step extends SimulatedStep> extends SimulatedProcess {
+export abstract class HostedProcess<Input, Step extends SimulatedStep> implements SimNode {
   /** The number of crashes that left a partly written entry in the log. */
   tornWrites = 0;
   protected readonly log = new DurableLog();
   /** The host since the last restart. It is stopped after a crash. */
   protected host!: Host<Input | MessageInput, Step>;
   #receive!: Receiver;
+  /** The number of times that the host has crashed. */
+  crashes = 0;
+  /** The environment since the last restart. */
+  protected environment = new DeterministicEnvironment();
+  readonly #crashPoints: ReadonlyMap<number, CrashPoint>;
+  #downMs: number | undefined;
+  #steps = 0;
+  #anonymousTimers = 0;
 
   constructor(private readonly hosting: HostedProcessOptions) {
-    super(hosting.crashes, hosting.mayCrash);
+    this.#crashPoints = new Map(hosting.crashes?.map((point) => [point.step, point]));
     this.#createHost();
   }
+
+  abstract start(): NodeEffects;
 
   /** Steps the state machine. Returns null if the inputs are ignored. */
   protected abstract step(inputs: InputBatch<Input | MessageInput | TimerInput>): Step | null;
@@ -177,14 +116,47 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> extends S
     return this.run();
   }
 
-  protected reboot(): NodeEffects {
+  timer(id: string): NodeEffects {
+    this.environment.expire(id);
+    return this.run();
+  }
+
+  restart(): NodeEffects {
+    this.environment = new DeterministicEnvironment();
     this.#createHost();
     return this.onRestart(this.log.recover());
   }
 
-  protected override goDown(downMs: number): void {
-    super.goDown(downMs);
+  /** Counts one step of the state machine, and returns the crash that is planned for it, if any. */
+  protected countStep(): CrashPoint | undefined {
+    const point = this.#crashPoints.get(++this.#steps);
+    return point && (this.hosting.mayCrash?.() ?? true) ? point : undefined;
+  }
+
+  /** Crashes the process at the end of {@link run}. The messages that it has sent are still delivered. */
+  protected goDown(downMs: number): void {
+    this.crashes++;
+    this.#downMs = downMs;
     this.host.stop();
+  }
+
+  /** Runs an action in `after` milliseconds, unless the process crashes first. It replaces a timer with the same id. */
+  protected later(after: number, action: () => void, id = `later/${this.#anonymousTimers++}`): void {
+    this.environment.timers.set(id, after, action);
+  }
+
+  /** Does the work that is due now, which by default is all of it. */
+  protected runTurns(): void {
+    this.environment.run();
+  }
+
+  /** Does the work that is due, and returns the effects since the last call. */
+  protected run(): NodeEffects {
+    this.runTurns();
+    const effects = this.environment.take();
+    const downMs = this.#downMs;
+    this.#downMs = undefined;
+    return downMs === undefined ? effects : { send: effects.send, timers: [], downMs };
   }
 
   #createHost(): void {

@@ -4,11 +4,11 @@
 import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { PROGRESS_EVERY } from '../../dry-run/run-locally.js';
 import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
-import { PROGRESS_EVERY } from '../../protocol/local/run-locally.js';
 import { dryRunReport, type FinishedDryRun, wallClock } from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/adversary.js';
-import { combineAdversaries, type Trigger, withTrigger } from '../../../src/sim/adversaries/combine.js';
+import { combineAdversaries, type Trigger, withTrigger } from '../../sim/adversaries/combine.js';
 
 /**
  * Combines strategies into one adversary. Built-in ones may be given by name. A strategy's name is added to

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { generateBooks } from '../../../src/matching/sim/generate-books.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
 
 const generate = (seed: number) =>
   generateBooks({ banks: ['a', 'b', 'c'], payments: 600, errorRate: 0.5, random: new Random(seed) });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { verifyPeriodSeal } from '../../../src/matching/core/period/seal.js';
-import { generateBooks } from '../../../src/matching/sim/generate-books.js';
 import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
 import type { MatchingAdversary } from '../../../src/matching/sim/types.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
 
 const generate = (banks: string) => {
   const { schema, books } = generateBooks({ banks: [...banks], payments: 30, random: new Random(1) });

@@ -3,8 +3,8 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
-import { combineAdversaries, withTrigger } from '../../../src/sim/adversaries/combine.js';
 import { contextOf, DATASETS, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
+import { combineAdversaries, withTrigger } from './combine.js';
 
 describe('combined', () => {
   it('hands what is sent from one attack to the next, and noise past them', () => {

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { formatValue } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
-import { booksSchema, generateBooks } from '../../../src/matching/sim/generate-books.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { grouped } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { duration, times } from '../table.js';
+import { booksSchema, generateBooks } from './generate-books.js';
 import type { Job, Stage } from './matcher-job.js';
 import { scoreMatcher } from './score.js';
 

@@ -3,7 +3,7 @@
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { canonicalRows, SIDES, type Side } from '../../../src/matching/core/rows.js';
-import type { GeneratedBooks } from '../../../src/matching/sim/generate-books.js';
+import type { GeneratedBooks } from './generate-books.js';
 
 /** The quality of the automatic matches. Pairs with differences are breaks, and do not count as matched. */
 export interface MatcherScore {

@@ -3,8 +3,8 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../../src/data/schema/schema-json.js';
 import { match } from '../../../../src/matching/index.js';
-import { generateBooks } from '../../../../src/matching/sim/generate-books.js';
 import { Random } from '../../../../src/protocol/local/random.js';
+import { generateBooks } from '../../../../tools/bench/matching/generate-books.js';
 import { scoreMatcher } from '../../../../tools/bench/matching/score.js';
 import { describeWithExternalData, externalPath, readExternal } from '../../../external-data.js';
 

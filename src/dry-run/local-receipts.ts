@@ -1,13 +1,13 @@
 // Issues receipts for the result of a dry run. It has the keys of all banks, so it waits for no signature and no OPRF server.
 
-import type { Suite } from '../../consortium/signing/suite.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import { expectKnownOptions, optionError } from '../../data/option-error.js';
-import { keyTexts } from '../../data/schema/row.js';
-import { signRoot } from '../seal/receipts/cose.js';
-import { ReceiptIssuer, type SealedResult } from '../seal/receipts/issuer.js';
-import { type ReceiptDocument, type ReceiptError, receiptError } from '../seal/receipts/receipt.js';
-import type { Consortium } from './consortium.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { isConcordatError } from '../crypto/encoding/error.js';
+import { expectKnownOptions, optionError } from '../data/option-error.js';
+import { keyTexts } from '../data/schema/row.js';
+import type { Consortium } from '../protocol/local/consortium.js';
+import { signRoot } from '../protocol/seal/receipts/cose.js';
+import { ReceiptIssuer, type SealedResult } from '../protocol/seal/receipts/issuer.js';
+import { type ReceiptDocument, type ReceiptError, receiptError } from '../protocol/seal/receipts/receipt.js';
 import { localTranscript } from './local-oprf.js';
 
 /** The key that a receipt is requested for, and whether it may prove an absence. */

@@ -1,16 +1,18 @@
-import type { Suite } from '../../consortium/signing/suite.js';
-import { OprfElementCache } from '../../data/oprf/element-cache.js';
-import { optionError } from '../../data/option-error.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import type { OprfCountsSource } from '../oprf/budget-counts.js';
-import { OprfClient } from '../oprf/client.js';
-import type { OprfEffect } from '../oprf/effects.js';
-import { runOprfJob } from '../oprf/effects.js';
-import { isOprfRequest } from '../oprf/messages.js';
-import { oprfTermsOf, periodEndAt } from '../oprf/oprf.js';
-import { OprfServer } from '../oprf/server.js';
-import type { Consortium } from './consortium.js';
-import type { OprfRecord } from './epoch-record.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { OprfElementCache } from '../data/oprf/element-cache.js';
+import { optionError } from '../data/option-error.js';
+import type { Dataset } from '../data/records/dataset.js';
+import type { HostedStep } from '../host/host.js';
+import type { Consortium } from '../protocol/local/consortium.js';
+import type { OprfRecord } from '../protocol/local/epoch-record.js';
+import type { OprfCountsSource } from '../protocol/oprf/budget-counts.js';
+import { OprfClient } from '../protocol/oprf/client.js';
+import type { OprfEffect } from '../protocol/oprf/effects.js';
+import { runOprfJob } from '../protocol/oprf/effects.js';
+import { isOprfRequest } from '../protocol/oprf/messages.js';
+import { oprfTermsOf, periodEndAt } from '../protocol/oprf/oprf.js';
+import { OprfServer } from '../protocol/oprf/server.js';
+import { volatileHost } from './volatile-host.js';
 
 /** The bytes of an OPRF input, of an OPRF element and of an OPRF output. */
 const ITEM_BYTES = 32;
@@ -19,7 +21,7 @@ const ITEM_BYTES = 32;
  * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. If the budget runs
  * out, the virtual clock jumps to the next budget period.
  *
- * @param host.pause is awaited before each job; `host.onMessages` is told the number of messages so far, from 0
+ * @param host.pause is awaited between two steps; `host.onMessages` is told the number of messages so far, from 0
  * @returns the datasets with their OPRF outputs, and what the evaluation cost
  * @throws `OPTION_INVALID` if a whole period's budget yields no output
  */
@@ -106,12 +108,44 @@ interface ExchangeOptions {
   readonly counts: readonly OprfCountsSource[];
   /** Makes the requests of one bank's client. */
   readonly begin: (client: OprfClient, bank: number) => readonly OprfEffect[];
-  /** Receives each effect that is neither a job nor a message. */
+  /** Receives each effect that is not a job. */
   readonly onEffect: (effect: OprfEffect, bank: number) => void;
   /** Receives each message between two different banks. */
   readonly onMessage?: (bytes: Uint8Array) => void;
-  /** Awaited before each job. */
+  /** Awaited between two steps. */
   readonly pause?: () => Promise<void>;
+}
+
+/** A call of a bank's OPRF client or server. It is their host's only input: no message is lost, so no timer is set. */
+interface OprfCall {
+  readonly machine: OprfServer | OprfClient;
+  readonly call: () => readonly OprfEffect[];
+}
+
+interface OprfStep extends HostedStep, Pick<OprfCall, 'machine'> {
+  readonly effects: readonly OprfEffect[];
+}
+
+/** Creates the host of one bank's OPRF client and server. Each job is a step of its own. */
+function oprfHost(suite: Suite, onEffect: (effect: OprfEffect) => void) {
+  const hosted = volatileHost<OprfCall, OprfStep>(
+    (input) => {
+      const { machine, call } = input as OprfCall;
+      const effects = call();
+      return { machine, effects, send: effects.filter((effect) => effect.type === 'send'), timers: [] };
+    },
+    ({ machine, effects }) => {
+      for (const effect of effects) {
+        if (effect.type !== 'job') onEffect(effect);
+        else
+          hosted.host.add({
+            machine,
+            call: () => machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)),
+          });
+      }
+    },
+  );
+  return hosted;
 }
 
 /** Lets each bank make its requests, and delivers messages until none is left. */
@@ -132,25 +166,20 @@ async function exchange(
   );
   const clients = parties.map((party) => new OprfClient(party));
   const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
-  const carryOut = async (
-    bank: number,
-    machine: OprfServer | OprfClient,
-    effects: readonly OprfEffect[],
-  ): Promise<void> => {
-    for (const effect of effects) {
-      if (effect.type === 'job') {
-        await pause?.();
-        await carryOut(bank, machine, machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)));
-      } else if (effect.type === 'send') inFlight.push({ from: bank, to: effect.to, bytes: effect.bytes });
-      else onEffect(effect, bank);
-    }
-  };
-  for (const [bank, client] of clients.entries()) await carryOut(bank, client, begin(client, bank));
+  const hosts = parties.map(({ bank }) => oprfHost(suite, (effect) => onEffect(effect, bank)));
+  async function deliver(bank: number, input: OprfCall): Promise<void> {
+    const { host, environment } = hosts[bank]!;
+    host.add(input);
+    while (environment.runTurn()) await pause?.();
+    for (const message of environment.take().send) inFlight.push({ ...message, from: bank });
+  }
+  for (const [bank, client] of clients.entries())
+    await deliver(bank, { machine: client, call: () => begin(client, bank) });
   for (let message = inFlight.shift(); message; message = inFlight.shift()) {
     const { from, to, bytes } = message;
     if (from !== to) onMessage?.(bytes);
     const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-    await carryOut(to, machine, machine.receive(from, bytes));
+    await deliver(to, { machine, call: () => machine.receive(from, bytes) });
   }
 }
 

@@ -6,12 +6,12 @@
  * some are booked later than the rules allow.
  */
 
-import { BusinessCalendar, holidaysOf } from '../../data/schema/matching/calendars.js';
-import { NOSTRO_RULES } from '../../data/schema/matching/ready-rules.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { parseSchema } from '../../data/schema/schema-json.js';
-import type { Random } from '../../protocol/local/random.js';
-import type { BookRow } from '../core/types.js';
+import { BusinessCalendar, holidaysOf } from '../../../src/data/schema/matching/calendars.js';
+import { NOSTRO_RULES } from '../../../src/data/schema/matching/ready-rules.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import type { BookRow } from '../../../src/matching/core/types.js';
+import type { Random } from '../../../src/protocol/local/random.js';
 
 /** The errors that a payment can have, each with its share of all errors in per cent. */
 const ERROR_SHARES = {

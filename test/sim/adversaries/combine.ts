@@ -1,7 +1,7 @@
-import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { MessageType } from '../../protocol/wire/messages.js';
-import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
-import { remember } from './toolkit/attack-steps.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import type { MessageType } from '../../../src/protocol/wire/messages.js';
+import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
+import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
 /**
  * Combines several strategies in one bank. Each alters the records in turn, the core receives only the inputs

@@ -1,20 +1,17 @@
-// Runs one epoch among honest banks in one process: a dry run. This folder is a host for the protocol core, as `src/node` is,
-// and is our own construction. It creates a consortium with every bank's keys, obtains OPRF outputs under the `private` profile,
-// answers requests for proofs and results, and passes messages through an in-memory queue on a virtual clock.
+// Runs one epoch among honest banks in one process: a dry run. It creates a consortium with every bank's keys, obtains OPRF
+// outputs under the `private` profile, runs each bank in the same `Host` as a node does, and passes messages through an
+// in-memory queue on a virtual clock.
 //
-// There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those, and reuses the other
-// files of this folder.
+// There are no adversaries, crashes, stores or invariant checks here. The simulator in `src/sim` adds those. The parts that
+// both use are in `src/protocol/local`.
 
-import { EventQueue } from '../../consortium/machine/event-queue.js';
-import { countingSuite, type SignatureCounts } from '../../consortium/signing/counting-suite.js';
-import { decode } from '../../crypto/encoding/encoding.js';
-import { siblingBases } from '../../data/base/base-store.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import { nextTurn } from '../../data/records/row-loader.js';
-import { Bank } from '../bank.js';
-import type { Input, Output } from '../wire/effects.js';
-import { messageCodec, messageTypeOf } from '../wire/message-codec.js';
-import { INCARNATION_LENGTH } from '../wire/statements.js';
+import { EventQueue } from '../consortium/machine/event-queue.js';
+import { countingSuite, type SignatureCounts } from '../consortium/signing/counting-suite.js';
+import { decode } from '../crypto/encoding/encoding.js';
+import { siblingBases } from '../data/base/base-store.js';
+import type { Dataset } from '../data/records/dataset.js';
+import { nextTurn } from '../data/records/row-loader.js';
+import { Bank } from '../protocol/bank.js';
 import {
   type BankKeys,
   type Consortium,
@@ -22,7 +19,7 @@ import {
   drawKeys,
   freshBytes,
   freshKeys,
-} from './consortium.js';
+} from '../protocol/local/consortium.js';
 import {
   beginRecord,
   countsAsDelay,
@@ -31,14 +28,18 @@ import {
   type RunningEpoch,
   recordDelivery,
   recordOutput,
-} from './epoch-record.js';
+} from '../protocol/local/epoch-record.js';
+import { memoisedSuite } from '../protocol/local/memoised-suite.js';
+import type { BankDataset, DryRunSetup } from '../protocol/local/options.js';
+import { dryRunProofTerms, ProofHost } from '../protocol/local/proof-host.js';
+import { Random } from '../protocol/local/random.js';
+import { type Reconcile, reconcileFunctionOf } from '../protocol/local/result-rules.js';
+import { TrafficMeter } from '../protocol/local/traffic.js';
+import type { Effects, Input, Output } from '../protocol/wire/effects.js';
+import { messageCodec, messageTypeOf } from '../protocol/wire/message-codec.js';
+import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
 import { evaluateLocally } from './local-oprf.js';
-import { memoisedSuite } from './memoised-suite.js';
-import type { BankDataset, DryRunSetup } from './options.js';
-import { dryRunProofTerms, ProofHost } from './proof-host.js';
-import { Random } from './random.js';
-import { type Reconcile, reconcileFunctionOf } from './result-rules.js';
-import { TrafficMeter } from './traffic.js';
+import { type VolatileHost, volatileHost } from './volatile-host.js';
 
 /**
  * The virtual links between local banks. They equal the simulator's `synchronous` network, so that one seed gives the same order
@@ -215,13 +216,14 @@ interface PendingInput {
   readonly delays?: number;
 }
 
-/** Feeds messages, timers and the answers to proof requests to the banks, in the order of virtual time. */
+/** Delivers the messages of the banks' hosts and lets their timers expire, in the order of virtual time. */
 class Scheduler {
   readonly meter: TrafficMeter;
   /** Virtual milliseconds since the start. */
   now = 0;
   /** The number of messages delivered. */
   delivered = 0;
+  readonly #hosts: VolatileHost<Input, Effects>[];
   readonly #queue = new EventQueue<PendingInput>();
   /** The current event of each timer, by bank and timer id. A queued timer that is not here was replaced or cancelled. */
   readonly #timers: Map<string, PendingInput>[];
@@ -235,6 +237,14 @@ class Scheduler {
   constructor(private readonly options: SchedulerOptions) {
     const { banks } = options;
     this.meter = new TrafficMeter(banks.length);
+    this.#hosts = banks.map((core, bank) =>
+      volatileHost<Input, Effects>(
+        (input) => core.step(input),
+        ({ output }) => {
+          for (const each of output) this.#onOutput(bank, each);
+        },
+      ),
+    );
     this.#timers = banks.map(() => new Map());
     this.#lastArrival = banks.map(() => banks.map(() => 0));
     this.#delays = banks.map(() => 0);
@@ -259,38 +269,39 @@ class Scheduler {
       await this.options.pause();
       this.now = at;
       if (input.type === 'message') this.#recordDelivery(input.from, bank, input.bytes, delays);
-      this.#step(bank, input);
+      this.#deliver(bank, input);
     }
   }
 
-  /** Steps a bank with an input and with the host's immediate answers, then schedules what the bank asked for. */
-  #step(bank: number, first: Input): void {
-    const { banks, running, reconcile, proofHost } = this.options;
-    const inputs = [first];
-    const timers: { readonly input: Input; readonly after: number | null }[] = [];
-    const answer = (output: Output): void => {
-      recordOutput(running, { bank, isHonest: true, delays: this.#delays[bank]! }, output);
-      if (output.type === 'agreed' && this.#stage === 'agreement') {
-        this.#stage = 'result';
-        this.options.report(this.#stage, this.delivered);
-      }
-      if (output.type === 'reconcile')
-        inputs.push({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
-      if (output.type === 'prove' || output.type === 'verify') {
-        const { answer: input, after } = proofHost.answer(bank, output, running.proofCosts[bank]!);
-        timers.push({ input, after });
-      }
-    };
-    for (const input of inputs) {
-      const effects = banks[bank]!.step(input);
-      for (const { to, bytes } of effects.send) this.#send(bank, to, bytes);
-      for (const { id, after } of effects.timers) timers.push({ input: { type: 'timer', id }, after });
-      for (const output of effects.output) answer(output);
-    }
-    for (const { input, after } of timers) {
-      const event = { bank, input };
-      if (input.type === 'timer') this.#timers[bank]!.set(input.id, event);
+  /** Runs a bank's host on an input until it is idle, and schedules its messages and timers. */
+  #deliver(bank: number, input: Input): void {
+    const { host, environment } = this.#hosts[bank]!;
+    if (input.type === 'timer') environment.expire(input.id);
+    else host.add(input);
+    environment.run();
+    const { send, timers } = environment.take();
+    for (const { to, bytes } of send) this.#send(bank, to, bytes);
+    for (const { id, after } of timers) {
+      const event: PendingInput = { bank, input: { type: 'timer', id } };
+      this.#timers[bank]!.set(id, event);
       if (after !== null) this.#queue.add(this.now + after, event);
+    }
+  }
+
+  /** Records an output, and answers it if it requests a result or a proof. */
+  #onOutput(bank: number, output: Output): void {
+    const { running, reconcile, proofHost, report } = this.options;
+    const { host } = this.#hosts[bank]!;
+    recordOutput(running, { bank, isHonest: true, delays: this.#delays[bank]! }, output);
+    if (output.type === 'agreed' && this.#stage === 'agreement') {
+      this.#stage = 'result';
+      report(this.#stage, this.delivered);
+    }
+    if (output.type === 'reconcile')
+      host.add({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
+    if (output.type === 'prove' || output.type === 'verify') {
+      const { answer, after } = proofHost.answer(bank, output, running.proofCosts[bank]!);
+      host.setTimer(output.job, after, answer);
     }
   }
 

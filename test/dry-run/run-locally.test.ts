@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type DatasetsOptions, setUpReconcile } from '../../../src/protocol/local/options.js';
-import { type Reconcile, reconcileFunctionOf } from '../../../src/protocol/local/result-rules.js';
-import { runLocally } from '../../../src/protocol/local/run-locally.js';
-import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
-import { datasetsOutcome, dryRun, runConsortium } from '../../sim/remembered.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { runLocally } from '../../src/dry-run/run-locally.js';
+import { type DatasetsOptions, setUpReconcile } from '../../src/protocol/local/options.js';
+import { type Reconcile, reconcileFunctionOf } from '../../src/protocol/local/result-rules.js';
+import type { ReconcileOutcome } from '../../src/report/model/dry-run-report.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
+import { datasetsOutcome, dryRun, runConsortium } from '../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',
