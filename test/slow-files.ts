@@ -61,6 +61,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/service/oprf.test.ts',
   'test/node/bank/open-bank.test.ts',
   'test/node/bank/incremental.test.ts',
+  'test/node/bank/kept-table.test.ts',
   'test/node/bank/disk.test.ts',
   'test/node/bank/apply.test.ts',
   'test/node/feeds/export-reader.test.ts',

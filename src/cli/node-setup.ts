@@ -58,6 +58,7 @@ import {
   fingerprintOf,
   type MembershipChange,
   successorTerms,
+  tableTermsOf,
 } from '../node/setup/membership.js';
 import {
   exchangePartitions,
@@ -68,7 +69,7 @@ import {
 } from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { BankStore } from '../node/storage/store.js';
-import { consortiumLines, showPrivacyNotice } from '../report/text/consortium-lines.js';
+import { consortiumLines, describeInheritance, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { jsonText } from '../report/text/formats.js';
 import { databaseUrl, isUrl } from '../sources/locate.js';
@@ -77,7 +78,7 @@ import { expectPermissions, readJson } from '../system/input.js';
 import { expectDirectory, replaceFile, SECRET_FILE, writeFile, writeNewFiles } from '../system/output.js';
 import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
-import { wholeNumber } from './options.js';
+import { emptyStartOption, wholeNumber } from './options.js';
 import type { JsonFlag } from './output.js';
 import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
@@ -184,7 +185,10 @@ export function defineSetupCommands(node: Command): void {
     );
   changing('remove-bank')
     .description('Remove a bank, which need not take part.')
-    .action((bank: string, flags: ChangeFlags) => changeMembers({ type: 'remove', bank }, flags));
+    .addOption(emptyStartOption())
+    .action((bank: string, flags: ChangeFlags & { emptyStart?: boolean }) =>
+      changeMembers({ type: 'remove', bank, emptyStart: flags.emptyStart }, flags),
+    );
 }
 
 interface InitFlags {
@@ -596,6 +600,11 @@ async function signSuccessor(
   const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
   if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
+  const inheritance = describeInheritance(
+    consortium.manifest.body,
+    tableTermsOf(consortium.manifest, ids, terms),
+  );
+  if (inheritance) warn(`the sealed table ${inheritance}`);
   // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
   const own = join(config.successors, `${changeName(change)}-after-${consortium.chain.epoch}`);
   for (const folder of [own, exchange]) createFolder(folder);

@@ -238,6 +238,10 @@ export const lostShareOption = (): Option =>
 export const newKeyOption = (): Option =>
   new Option('--new-key', 'replace the OPRF key; every bank must then evaluate its whole dataset again');
 
+/** `--empty-start`. */
+export const emptyStartOption = (): Option =>
+  new Option('--empty-start', 'give up the sealed table, and rebuild it from the banks’ records');
+
 /** `--succeeds`. */
 export const succeedsOption = (): Option =>
   new Option(

@@ -2,9 +2,11 @@ import { Safety } from '../consortium/consensus/safety.js';
 import { Outbox } from '../consortium/machine/effects.js';
 import { type ChainState, genesisChain } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
+import { keepsTable } from '../consortium/reconfiguration/inheritance.js';
 import {
   expectCompatibleSuccessor,
   reconfigurationStatement,
+  refuseReconfiguration,
 } from '../consortium/reconfiguration/reconfiguration.js';
 import type { Statement } from '../consortium/signing/statement.js';
 import type { Suite } from '../consortium/signing/suite.js';
@@ -67,7 +69,8 @@ export interface BankCoreOptions {
   readonly chain?: ChainState;
   /**
    * The store of the sealed tables on which epochs build. It must be as durable as `chain`, because a bank signs a
-   * result only once it has stored its table; `openBaseStore` of `concordat/node` opens one on disk.
+   * result only once it has stored its table; `openBaseStore` of `concordat/node` opens one on disk. Under a
+   * successor manifest whose first `chain` has a `base`, pass the predecessor's store.
    *
    * The default is a store in memory, which the bank prunes itself. With
    * that, a restarted bank fetches the table from the others, and the consortium cannot go on if all have lost it.
@@ -220,6 +223,7 @@ export class Bank {
     this.#accusations = new EvidencePool(common);
     this.#chain = options.chain ?? genesisChain(manifest);
     this.#bases = options.bases ?? memoryBases(manifest);
+    this.#bases.enterManifest(manifest.consortiumId, this.#chain.base);
     this.#baseFetcher = new BaseFetcher(common, this.#bases);
     this.#baseServer = new BaseServer(common, this.#bases);
     this.#wal.beginAt(this.#chain.epoch);
@@ -298,6 +302,11 @@ export class Bank {
     return this.#epoch?.runs.active.base ?? this.base;
   }
 
+  /** @internal Whether the bank's votes in the first unsealed epoch would let it sign an empty start without its base. */
+  get mayAbandon(): boolean {
+    return this.#wal.mayAbandon(this.next.epoch);
+  }
+
   /** All evidence of faults that this bank holds. */
   get evidence(): readonly Evidence[] {
     return this.#accusations.evidence;
@@ -317,6 +326,7 @@ export class Bank {
    * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
    * @throws `RECONFIGURATION_DRY_RUN` if only one of the manifest and its successor is that of a dry run.
+   * @throws `RECONFIGURATION_BASE_MISSING` if the successor keeps a table that this bank has yet to fetch.
    * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
    * proven.
    */
@@ -356,14 +366,9 @@ export class Bank {
       case 'catch-up':
         this.#epochSync.requestHistory();
         break;
-      case 'reconfigure': {
-        const { epoch, successor } = input;
-        expectCompatibleSuccessor(this.options.manifest, successor);
-        const signature = this.#wal.sign(reconfigurationStatement(epoch, successor));
-        const signed = { bank: this.options.index, signature };
-        this.#outbox.output({ type: 'reconfiguration-signed', epoch, signed });
+      case 'reconfigure':
+        this.#signReconfiguration(input.epoch, input.successor);
         break;
-      }
       case 'history-response':
       case 'pruned':
         this.#guard(input.request.to, () => this.#epochSync.respond(input));
@@ -394,6 +399,20 @@ export class Bank {
    */
   get abstains(): boolean {
     return this.#wal.abstains(this.#chain.epoch);
+  }
+
+  #signReconfiguration(epoch: number, successor: Manifest): void {
+    const { manifest, index } = this.options;
+    expectCompatibleSuccessor(manifest, successor);
+    // A successor that inherited a lost base could never seal an epoch.
+    if (!this.base && keepsTable(manifest.body, successor.body))
+      refuseReconfiguration(
+        { code: 'RECONFIGURATION_BASE_MISSING', epoch },
+        'the successor keeps the sealed table, which this bank has yet to fetch; if no bank has it, declare an empty start',
+      );
+    if (!this.base) this.#wal.abandon(epoch);
+    const signature = this.#wal.sign(reconfigurationStatement(epoch, successor));
+    this.#outbox.output({ type: 'reconfiguration-signed', epoch, signed: { bank: index, signature } });
   }
 
   #start(input: StartInput): void {

@@ -70,6 +70,11 @@ async function epochs(): Promise<Campaign<Scenario>> {
         'a locked value of an earlier run': verdict.earlierRun,
         ...(oprf.length > 0 && privateCoverage),
         ...(scenario.history && baseCoverage),
+        ...(verdict.reconfigured &&
+          scenario.absence !== 'abstain' && {
+            'a kept table': verdict.keptTable,
+            'a kept table and a new bank': verdict.keptTable && scenario.reconfiguration!.joining > 0,
+          }),
       };
       return { ...verdict, coverage };
     },
@@ -85,6 +90,8 @@ async function epochs(): Promise<Campaign<Scenario>> {
       'an exhausted budget': 0.15,
       'an OPRF server proven faulty': 0.15,
       'a reconfiguration under private': 0.1,
+      'a kept table': 0.15,
+      'a kept table and a new bank': 0.05,
       ...MIN_BASE_COVERAGE,
     },
     variants: { names: VARIANTS, of: variantOf },

@@ -381,6 +381,16 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['sum-unchecked'],
     },
     {
+      rule: 'A successor keeps the table only if its terms allow that, and serves no earlier base.',
+      attack: 'A present row is proven absent, or a new bank reads what it may not.',
+      code: {
+        'src/consortium/reconfiguration/inheritance.ts': ['emptyStartReason'],
+        'src/data/base/base-store.ts': ['getForPeer'],
+      },
+      tests: { 'test/mutation/attacks/inheritance.test.ts': [], 'test/model/base.test.ts': [] },
+      mutations: ['table-kept-under-other-key', 'table-kept-although-f-grows', 'older-bases-served'],
+    },
+    {
       rule: 'A commitment names the base that the previous seal prescribes.',
       attack: 'A bank is counted for rows that it never compared.',
       code: {

@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';
 import { AVAILABILITY_WEAKENINGS, searchAvailability } from './base/availability.js';
 import { HISTORY_WEAKENINGS, searchHistories } from './base/histories.js';
+import { SUCCESSOR_WEAKENINGS, searchSuccessors } from './base/successors.js';
 import { BankMachine } from './consensus/bank-machine.js';
 import { type Bounds, Space } from './consensus/bounds.js';
 import { explore } from './consensus/explore.js';
@@ -153,6 +154,9 @@ const parts: Record<string, () => void> = {
       report(`the availability of a base: f = ${faults}`, () => expecting(null, searchAvailability(faults)));
     for (const [name, rules, expected] of AVAILABILITY_WEAKENINGS)
       report(`if ${name}`, () => expecting(expected, searchAvailability(1, rules)));
+    report('a table under any line of manifests', () => expecting(null, searchSuccessors()));
+    for (const [name, rule, expected] of SUCCESSOR_WEAKENINGS)
+      report(`if ${name}`, () => expecting(expected, searchSuccessors(rule)));
   },
 
   barrier() {

@@ -64,6 +64,7 @@ export interface ScriptedCampaign {
     | 'dkg'
     | 'engines'
     | 'feeds'
+    | 'inheritance'
     | 'log'
     | 'oprf-epoch'
     | 'oprf-node'

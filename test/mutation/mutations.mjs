@@ -16,6 +16,7 @@ import { engines } from './mutations/engines.mjs';
 import { evidence } from './mutations/evidence.mjs';
 import { finalization } from './mutations/finalization.mjs';
 import { inclusion } from './mutations/inclusion.mjs';
+import { inheritance } from './mutations/inheritance.mjs';
 import { linear } from './mutations/linear.mjs';
 import { logReconfiguration } from './mutations/log-reconfiguration.mjs';
 import { matching } from './mutations/matching.mjs';
@@ -52,6 +53,7 @@ export const mutations = [
   ...evidence,
   ...sync,
   ...base,
+  ...inheritance,
   ...schedule,
   ...bounds,
   ...views,

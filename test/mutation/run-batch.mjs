@@ -17,6 +17,7 @@ const SCRIPTED = {
   base: ['attacks/base.ts', 'baseAttacks'],
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
+  inheritance: ['attacks/inheritance.ts', 'inheritanceAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],

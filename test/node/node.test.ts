@@ -319,7 +319,7 @@ describe('a node', () => {
   it('signs one successor of its manifest, which goes on where the old one ends', async () => {
     const { cluster } = await inMemory();
     await cluster.epoch(datasets(0));
-    const successor = await consortium(5, 1, { parameters: { statistics: 'none' } });
+    const successor = await consortium(5, 1, { emptyStart: true, parameters: { statistics: 'none' } });
     const other = await consortium(4, 1, { parameters: { statistics: 'none' }, name: 'another' });
     const calls = [0, 1, 2].map((bank) => cluster.nodes[bank]!.signReconfiguration(successor.manifest, 1));
     await cluster.run(() =>

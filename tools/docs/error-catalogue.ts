@@ -309,6 +309,8 @@ const CHANGES: Area = {
       'Start from the first manifest, and get every `*.succession.json` file from a member, so that none is missing.',
     RECONFIGURATION_WRONG_EPOCH:
       'Apply the change after the seal of the epoch before it. If its epoch was sealed under the old manifest, repeat the change with a later `--epoch`.',
+    RECONFIGURATION_BASE_MISSING:
+      'A node signs once it has fetched the table. If no bank has it, delete the successor from `successors`, and make one with `--empty-start`.',
     RECONFIGURATION_DRY_RUN:
       'Create a real consortium with `concordat node init`. A dry run cannot become one, or follow one.',
     RECONFIGURATION_OPRF_KEY:

@@ -27,7 +27,7 @@ import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { newKeyOption, succeedsOption } from '../options.js';
+import { emptyStartOption, newKeyOption, succeedsOption } from '../options.js';
 import { printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
 import { asOption, SETTINGS } from '../settings.js';
@@ -36,6 +36,7 @@ interface ManifestFlags extends Settings {
   readonly schema?: string;
   readonly succeeds?: string;
   readonly newKey?: boolean;
+  readonly emptyStart?: boolean;
   readonly out: string;
   readonly json?: boolean;
 }
@@ -56,6 +57,7 @@ const proposalOptions = (): Option[] => [
   ...Object.values(SETTINGS).map(({ option }) => option()),
   succeedsOption(),
   newKeyOption(),
+  emptyStartOption(),
 ];
 
 /**
@@ -132,6 +134,7 @@ async function newProposal(
   const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   if (flags.newKey && !predecessor)
     usageError('--new-key requires --succeeds with a manifest that has an OPRF key');
+  if (flags.emptyStart && !inForce) usageError('--empty-start requires --succeeds');
   const { oprf, ...terms } = proposedTerms(flags, {
     schema,
     banks,
@@ -149,6 +152,7 @@ async function newProposal(
       ...terms,
       banks,
       ...(oprf && { oprf: { ...oprf, version, predecessor } }),
+      ...(flags.emptyStart && { emptyStart: true }),
       ...(await proofTerms(flags, schema, banks, progress)),
     },
     bls,

@@ -14,11 +14,11 @@ import {
 } from '../../node/service/reconfiguration.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
-import { profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
+import { describeInheritance, profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
-import { bankName, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
+import { bankName, emptyStartOption, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
@@ -28,6 +28,7 @@ interface StepFlags extends JsonFlag, UnlockOptions {
   readonly shares: string;
   readonly lostShare?: boolean;
   readonly newKey?: boolean;
+  readonly emptyStart?: boolean;
   readonly keystore: string;
   readonly lost?: boolean;
 }
@@ -69,9 +70,10 @@ export function define(command: Command): void {
   step(
     'refresh',
     refresh,
-    'Request only new OPRF key shares; every bank runs this instead of start and approve.',
+    'Request only new OPRF key shares or an empty start; every bank runs this instead of start and approve.',
   )
     .addOption(newKeyOption())
+    .addOption(emptyStartOption())
     .addOption(lostShareOption());
   step('deal', deal, 'Deal OPRF key shares (private profile only).');
   step('sign', sign, 'Sign the next manifest.');
@@ -145,11 +147,12 @@ async function approve(path: string, flags: StepFlags & { fingerprint: string })
 const adviceAfterApproval = ({ inForce }: KeyRotation): string =>
   `send it to every bank; once you have all approvals, run \`concordat rotate ${inForce.oprf ? 'deal' : 'sign'}\``;
 
-/** Writes the request for a refresh of the OPRF key shares, which is the same at all banks, and approves it. */
+/** Writes the request for a refresh, which is the same at all banks, and approves it. */
 async function refresh(path: string, flags: StepFlags): Promise<void> {
   const { suite, manifest } = await readInForce(flags);
-  if (!manifest.oprf) usageError(`there is nothing to refresh: ${NO_OPRF_KEY}`);
-  const request = { predecessor: manifest.consortiumId, id: null, newKey: flags.newKey ?? false };
+  const { newKey = false, emptyStart } = flags;
+  if (!manifest.oprf && !emptyStart) usageError(`there is nothing to refresh: ${NO_OPRF_KEY}`);
+  const request = { predecessor: manifest.consortiumId, id: null, newKey, ...(emptyStart && { emptyStart }) };
   const rotation = new KeyRotation(manifest, request, suite);
   const folder = new RotationFolder({ folder: path, shares: flags.shares }, rotation, suite);
   const file = await withKeystore(flags.keystore, flags, suite.bls, (secrets) => {
@@ -221,13 +224,14 @@ function printStep(
   written: { files: string[]; consortiumId?: string },
   advice: string,
 ): void {
-  const { inForce, banks, keyVersion: version, request } = rotation;
+  const { inForce, banks, keyVersion: version, request, emptyStart } = rotation;
   const fingerprint = toHex(rotation.fingerprint);
   const predecessor = dkgPredecessorOf(inForce);
   const oprf = predecessor ? { ...predecessor.oprf, version, predecessor } : undefined;
   const facts: Fact[] = [
     ['New keys', request.id && `of ${request.id}`],
     ...profileFacts({ banks, faults: inForce.faults, oprf }),
+    ['Table', describeInheritance(inForce.body, { ...inForce.body, oprf, emptyStart })],
     ['Fingerprint', fingerprint],
     ['Successor', written.consortiumId],
     ['Written', written.files.join(', ')],

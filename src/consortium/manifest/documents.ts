@@ -63,6 +63,8 @@ export interface ManifestDocument {
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
   readonly dryRun: boolean;
+  /** Present if the manifest declares that it does not keep its predecessor's table. */
+  readonly emptyStart?: true;
   /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
   /**
@@ -105,6 +107,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     parameters: { ...manifest.parameters },
     dryRun: manifest.dryRun,
+    ...(manifest.body.emptyStart && { emptyStart: true }),
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
     ...(oprf && {
       oprf: {

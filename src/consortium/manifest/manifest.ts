@@ -7,7 +7,6 @@
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import {
-  bool,
   bytes,
   type Codec,
   decode,
@@ -20,6 +19,7 @@ import {
   u16,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { encodingError } from '../../crypto/encoding/io.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
@@ -102,6 +102,8 @@ export interface ManifestBody {
    * {@link Manifest.dryRun}.
    */
   readonly dryRun?: boolean;
+  /** Whether the first epoch starts from the empty base, even if the predecessor's table could be kept. */
+  readonly emptyStart?: boolean | undefined;
   /** The banks. A bank's position in this list is its index everywhere. */
   readonly banks: readonly BankEntry[];
   /**
@@ -115,8 +117,11 @@ export interface ManifestBody {
   readonly oprf?: OprfTerms | undefined;
 }
 
-/** A body in its encoded form: with the protocol version, and with defaults filled in. */
-type SignedBody = ManifestBody & { readonly protocol: number; readonly dryRun: boolean };
+/** The members of a body that share one byte. */
+type Flags = Pick<ManifestBody, 'dryRun' | 'emptyStart'>;
+
+/** A body in its encoded form, with the protocol version. */
+type SignedBody = Omit<ManifestBody, keyof Flags> & { readonly protocol: number; readonly flags: Flags };
 
 /** The size of the largest consortium. Dispersal supports at most this many receivers. */
 export const MAX_BANKS = 256;
@@ -129,6 +134,21 @@ function optional<T>(item: Codec<T>): Codec<T | undefined> {
     read: (reader) => codec.read(reader) ?? undefined,
   };
 }
+
+const DRY_RUN = 1;
+const EMPTY_START = 2;
+
+const flagsCodec: Codec<Flags> = {
+  write: (writer, { dryRun, emptyStart }) =>
+    writer.uint((dryRun ? DRY_RUN : 0) | (emptyStart ? EMPTY_START : 0), 1, 'flags'),
+  read: (reader) => {
+    const { offset } = reader;
+    const bits = reader.uint(1, 'flags');
+    if (bits > (DRY_RUN | EMPTY_START))
+      encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'flags', offset });
+    return { dryRun: (bits & DRY_RUN) !== 0, ...((bits & EMPTY_START) !== 0 && { emptyStart: true }) };
+  },
+};
 
 const bankCodec = struct<BankEntry>({
   id: text(64, 'bank id'),
@@ -147,7 +167,7 @@ const bodyCodec = struct<Required<SignedBody>>({
   faults: u16,
   schema: optionalSchemaCodec,
   parameters: parametersCodec,
-  dryRun: bool,
+  flags: flagsCodec,
   banks: list(bankCodec, MAX_BANKS, 'banks'),
   roles: optional(rolesCodec),
   proofs: optional(proofTermsCodec),
@@ -168,7 +188,7 @@ export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
 }
 
 const encodeBody = (body: ManifestBody): Uint8Array =>
-  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, dryRun: body.dryRun ?? false });
+  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, flags: body });
 
 /** Returns the digest of a manifest's canonical bytes, which every bank signs with its Ed25519 key. */
 export function manifestDigest(body: ManifestBody): Uint8Array {
@@ -323,8 +343,8 @@ export class Manifest {
         code: 'MANIFEST_MALFORMED',
         reason: `it is of protocol version ${protocol}, and this software has version ${PROTOCOL_VERSION}`,
       });
-    const { protocol: _, ...rest } = decode(bodyCodec, body);
-    return Manifest.assemble(rest, signatures, suite);
+    const { protocol: _, flags, ...rest } = decode(bodyCodec, body);
+    return Manifest.assemble({ ...rest, ...flags }, signatures, suite);
   }
 
   /** @internal The statistics mode in effect. It is `none` if the schema has no numeric columns. */

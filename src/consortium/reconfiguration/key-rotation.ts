@@ -1,6 +1,6 @@
 /**
  * Key rotation: a reconfiguration in which one bank replaces its keys, or in which all banks refresh their
- * OPRF key shares.
+ * OPRF key shares or declare an empty start.
  */
 
 import * as v from 'valibot';
@@ -54,11 +54,13 @@ export interface RotationRequest extends BankPublicKeys {
 }
 
 /**
- * A request for new shares of the OPRF key, in which all banks keep their own keys. Each bank builds this
- * request itself.
+ * A request for a successor in which all banks keep their own keys, and get new shares of any OPRF key. Each bank
+ * builds this request itself.
  */
 export interface RefreshRequest extends Pick<RotationRequest, 'predecessor' | 'newKey'> {
   readonly id: null;
+  /** True to give up the sealed table. */
+  readonly emptyStart?: boolean | undefined;
 }
 
 /**
@@ -82,6 +84,7 @@ export const ROTATION_SHAPES = {
     predecessor: hex(32),
     id: v.null(),
     newKey: v.boolean(),
+    emptyStart: v.optional(v.boolean()),
   }),
   approval: v.strictObject({
     ...header('concordat-rotation-approval'),
@@ -157,7 +160,12 @@ export class KeyRotation {
     if (!equalBytes(request.predecessor, inForce.consortiumId))
       refuse('ROTATION_OTHER_MANIFEST', request.id, 'it is not for the manifest in force');
     if (request.id === null) {
-      this.fingerprint = hash('rotation', request.predecessor, utf8(request.newKey ? 'new key' : 'refresh'));
+      this.fingerprint = hash(
+        'rotation',
+        request.predecessor,
+        utf8(request.newKey ? 'new key' : 'refresh'),
+        ...(request.emptyStart ? [utf8('empty start')] : []),
+      );
       this.banks = inForce.banks;
       return;
     }
@@ -182,6 +190,11 @@ export class KeyRotation {
    */
   approve(secrets: BankSecrets): Uint8Array {
     return secrets.use('vrf', (key) => this.suite.vrf.prove(key, this.fingerprint));
+  }
+
+  /** Whether the successor declares an empty start. That of the manifest in force does not carry over. */
+  get emptyStart(): boolean {
+    return this.request.id === null && this.request.emptyStart === true;
   }
 
   /** The version that the OPRF key will have, if there is one. */
@@ -215,7 +228,9 @@ export class KeyRotation {
    * @throws {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
   successor(approvals: readonly Uint8Array[], sharing?: DkgResult): ManifestBody {
-    const body = { ...this.inForce.body, banks: this.#banksWithSeedShares(approvals) };
+    const { emptyStart: _, ...terms } = this.inForce.body;
+    const banks = this.#banksWithSeedShares(approvals);
+    const body = { ...terms, banks, ...(this.emptyStart && { emptyStart: true }) };
     if (!body.oprf) return body;
     if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the OPRF key must be reshared');
     return {

@@ -24,6 +24,8 @@ export type ReconfigurationError =
   | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }
   /** The successor's OPRF terms cannot follow those in force. */
   | { readonly code: 'RECONFIGURATION_OPRF_KEY'; readonly reason: string }
+  /** The successor keeps the sealed table, and the bank that was asked to sign does not have it. */
+  | { readonly code: 'RECONFIGURATION_BASE_MISSING'; readonly epoch: number }
   /** The signature of this bank (an index in the manifest in force) is invalid. */
   | { readonly code: 'RECONFIGURATION_SIGNATURE_INVALID'; readonly bank: number }
   /** Fewer banks than a quorum of the manifest in force signed it. */
@@ -68,7 +70,8 @@ export interface Reconfiguration {
  * Returns the statement that a bank of the old manifest signs. With it the bank promises to sign nothing else
  * under that manifest in this or a later epoch, including another reconfiguration, unless the epoch is sealed
  * under the old manifest after all. The write-ahead log enforces the promise, and allows it only if the bank
- * has signed nothing in these epochs.
+ * has signed nothing in these epochs. For a bank that has lost its base, it is enough that it has cast no vote
+ * to commit and none for a result.
  *
  * Any two quorums share an honest bank. A reconfiguration at an epoch and a seal of that or a later epoch
  * under the old manifest therefore cannot both exist. Nor can two reconfigurations, because the honest bank

@@ -67,6 +67,7 @@ const shapes = {
     ),
     faults: whole(0, MAX_BANKS),
     profile: v.picklist(PROFILES),
+    emptyStart: v.optional(v.literal(true)),
     parameters: v.strictObject({
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
@@ -135,6 +136,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
     name: proposal.name,
     faults: proposal.faults,
     profile: proposal.profile,
+    ...(proposal.emptyStart && { emptyStart: true }),
     parameters: { ...proposal.parameters },
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),

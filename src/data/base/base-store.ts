@@ -54,6 +54,8 @@ export class PagedBaseStore implements BaseStore {
   readonly #open = new Map<number, StoredBase>();
   #empty: StoredBase | undefined;
   #receiver: BaseReceiver | null = null;
+  /** The manifest in force. Manifests are numbered from 0, in the order in which the store first entered them. */
+  #manifest = 0;
 
   /** @param siblings the pages of stores of the same format, from which this one may copy its first base */
   constructor(
@@ -83,6 +85,23 @@ export class PagedBaseStore implements BaseStore {
 
   get(root: Uint8Array): Base | null {
     return equalBytes(root, this.empty.summary.root) ? this.empty : this.#named(rootName(root));
+  }
+
+  enterManifest(consortiumId: Uint8Array, current: BaseSummary | null): void {
+    const pages = this.#pages;
+    const known = pages.lookUp(manifestName(consortiumId));
+    this.#manifest = known ?? pages.lookUp(MANIFEST_COUNT) ?? 0;
+    pages.transaction(() => {
+      if (known === null) {
+        pages.setName(manifestName(consortiumId), this.#manifest);
+        pages.setName(MANIFEST_COUNT, this.#manifest + 1);
+      }
+      if (current && pages.lookUp(rootName(current.root)) !== null) this.#adopt(current.root);
+    });
+  }
+
+  getForPeer(root: Uint8Array): Base | null {
+    return this.#ownerOf(root) === this.#manifest ? this.get(root) : null;
   }
 
   receive(summary: BaseSummary, startingFrom: Base): BaseReceiver {
@@ -125,10 +144,27 @@ export class PagedBaseStore implements BaseStore {
     const kept = this.#pages.lookUp(rootName(root));
     if (kept === null) return;
     const forget = (description: Uint8Array): void => {
-      for (const name of namesOf(this.#decodeState(description))) this.#pages.setName(name, null);
+      const state = this.#decodeState(description);
+      for (const name of [...namesOf(state), ownerName(state.root)]) this.#pages.setName(name, null);
     };
     this.#pages.transaction(() => this.#versions.pruneBefore(kept, forget));
     for (const number of this.#open.keys()) if (number < kept) this.#open.delete(number);
+  }
+
+  /** Returns the number of the manifest to which a base belongs. Bases of the first one need no entry. */
+  #ownerOf(root: Uint8Array): number {
+    return this.#pages.lookUp(ownerName(root)) ?? 0;
+  }
+
+  /** Assigns a base to the manifest in force. */
+  #adopt(root: Uint8Array): void {
+    if (this.#ownerOf(root) !== this.#manifest) this.#pages.setName(ownerName(root), this.#manifest);
+  }
+
+  /** Makes a new version findable. */
+  #register(state: BaseState, version: number): void {
+    for (const name of namesOf(state)) this.#pages.setName(name, version);
+    this.#adopt(state.root);
   }
 
   #apply(parent: StoredBase, changes: ChangeSet): Base {
@@ -152,8 +188,7 @@ export class PagedBaseStore implements BaseStore {
     if (!sibling || this.#versions.last > 0) return null;
     this.#pages.transaction(() => {
       this.#versions.copyFirst(sibling);
-      for (const name of namesOf(this.#decodeState(this.#versions.get(1)!.description)))
-        this.#pages.setName(name, 1);
+      this.#register(this.#decodeState(this.#versions.get(1)!.description), 1);
     });
     return this.#numbered(1);
   }
@@ -214,7 +249,7 @@ export class PagedBaseStore implements BaseStore {
         new BaseWriter(this.#format, this.#versions, version, from?.state ?? null, saltKey),
       );
       this.#versions.commit(version, encode(stateCodec, state));
-      for (const name of namesOf(state)) this.#pages.setName(name, version.number);
+      this.#register(state, version.number);
       return state.root;
     });
     return this.get(root) ?? this.#pages.reportDamage();
@@ -258,6 +293,10 @@ const rootName = (root: Uint8Array): Uint8Array => Uint8Array.of(0, ...root);
 /** The secret is known before the root, so it finds the base of changes that were applied before. */
 const secretName = (secret: Uint8Array): Uint8Array => Uint8Array.of(1, ...secret);
 const namesOf = ({ root, secret }: BaseState): Uint8Array[] => [rootName(root), secretName(secret)];
+/** These two names stand for the number of a manifest, and not for that of a version. */
+const ownerName = (root: Uint8Array): Uint8Array => Uint8Array.of(2, ...root);
+const manifestName = (consortiumId: Uint8Array): Uint8Array => Uint8Array.of(3, ...consortiumId);
+const MANIFEST_COUNT = Uint8Array.of(4);
 
 /** Returns a store that keeps its bases in memory. */
 export const memoryBases = (format: WireRecordFormat): BaseStore =>

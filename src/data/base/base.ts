@@ -144,7 +144,7 @@ export interface BaseReceiver {
 }
 
 /**
- * The store of a bank's bases: the sealed tables on which later epochs build, under one manifest. Get one from
+ * The store of a bank's bases: the sealed tables on which later epochs build, under one schema and profile. Get one from
  * `openBaseStore` of `concordat/node`. It cannot be implemented outside the library.
  *
  * @category Hosting a bank
@@ -157,6 +157,13 @@ export interface BaseStore {
   readonly latest: Base;
   /** @internal Returns the base with this root, or null if the store lacks it. */
   get(root: Uint8Array): Base | null;
+  /**
+   * @internal Names the manifest in force. The base of its current epoch, and all that are stored from now on, durably
+   * belong to that manifest.
+   */
+  enterManifest(consortiumId: Uint8Array, current: BaseSummary | null): void;
+  /** @internal Like {@link get}, but returns null for a base that belongs to another manifest than the one in force. */
+  getForPeer(root: Uint8Array): Base | null;
   /**
    * @internal Begins to receive the base with this summary. `startingFrom` is a base of this store, possibly the empty one,
    * and must not be pruned meanwhile. A store has one receiver at a time, so this call ends any earlier one.

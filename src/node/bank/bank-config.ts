@@ -24,7 +24,7 @@ export interface BankConfig {
   };
   /**
    * The state folder, by default `state`. It holds one store for each manifest in `from-E`, where E is the
-   * manifest's first epoch.
+   * manifest's first epoch. A kept table stays in the folder of the manifest that began it.
    */
   directory?: string;
   /**

@@ -143,7 +143,7 @@ export interface CompleteEpoch<S extends Schema = Schema>
    */
   readonly changes: AsyncIterable<RowChange<S>>;
   /**
-   * The previous epoch whose rows the bank had. It is null if there is none under this manifest: `changes` then adds
+   * The previous epoch whose rows the bank had. It is null if there is none since the last empty start: `changes` then adds
    * every row, and a copy of the table must be emptied first.
    */
   readonly changesSince: number | null;

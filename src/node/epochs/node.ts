@@ -137,7 +137,7 @@ export class Node {
     let oprf: OprfHost | null = null;
     let bases: StoredBases | null = null;
     try {
-      bases = openBankBases(options);
+      bases = await openBankBases(options);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });
@@ -187,6 +187,11 @@ export class Node {
   /** Whether this bank is following the protocol without signing, because it lost its log. */
   get abstains(): boolean {
     return this.core.abstains;
+  }
+
+  /** Whether the bank has cast no vote that a seal of the first unsealed epoch could contain. */
+  get mayAbandon(): boolean {
+    return this.core.mayAbandon;
   }
 
   /** The number of bytes of incomplete last records that were dropped when the store was opened. */

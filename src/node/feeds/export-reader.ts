@@ -1,7 +1,8 @@
 /** Reads a bank's export in every epoch. Of a CSV file, it parses only the rows that changed since the last read. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { Base } from '../../data/base/base.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Base, BaseStore } from '../../data/base/base.js';
 import { type Claims, changeClaims, claimsInSteps, heldRecord, rebase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
@@ -98,6 +99,19 @@ export class ExportReader {
     } catch {
       this.close();
     }
+  }
+
+  /** Takes the last export from the reader of an earlier manifest, if it is still valid. That reader forgets it. */
+  takeOver(previous: ExportReader, bases: BaseStore): void {
+    const kept = previous.#kept;
+    const base = kept && bases.get(kept.claims.base.summary.root);
+    const hasSameSchema = equalBytes(previous.manifest.schema.digest, this.manifest.schema.digest);
+    // Only a whole read finds an unchanged row that cannot be proven.
+    const startsProving = this.manifest.proofs && !previous.manifest.proofs;
+    if (base && hasSameSchema && !startsProving) {
+      this.#keep({ ...kept, claims: { ...kept.claims, base } });
+      previous.#kept = null;
+    } else previous.close();
   }
 
   /** Forgets the last export. */

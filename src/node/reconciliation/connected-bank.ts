@@ -18,7 +18,7 @@ import { hasLog, storeFolder } from '../service/config.js';
 import type { NodeSetup, OpenJobOptions } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { openForwarding } from '../service/reconfiguration.js';
+import { openForwarding, tableEpochOf } from '../service/reconfiguration.js';
 import { RunStore } from '../storage/run-store.js';
 import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import { progressIn } from './result-writer.js';
@@ -69,6 +69,7 @@ export async function openConnectedBank(
     : undefined;
   const node = await Node.open({
     ...store,
+    basesDirectory: storeFolder(config.directory, tableEpochOf(session.consortium)),
     ...setup.proving,
     ...(setup.reconcile && { reconcile: setup.reconcile }),
     suite: setup.suite,

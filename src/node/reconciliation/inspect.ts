@@ -8,6 +8,7 @@ import { readRecords } from '../service/data-source.js';
 import { type Inspection, isAbsent, isUsable, trialRead } from '../service/inspection.js';
 import type { JobContext, MainJob } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { ReconciliationJob } from './job.js';
 
@@ -66,7 +67,7 @@ async function checkRuntimeInputs({ checked, consortium, epoch }: Inspection): P
   const { data, directory } = checked.valid;
   const { manifest, chain } = consortium;
   if (directory && isUsable(checked, 'directory')) {
-    const bases = basesPath(storeFolder(directory, chain.epoch));
+    const bases = basesPath(storeFolder(directory, tableEpochOf(consortium)));
     await checked.check('directory', () => expectBaseStore(bases, manifest));
   }
   if (!data) return;

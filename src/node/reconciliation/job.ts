@@ -24,12 +24,17 @@ import type {
   StopCondition,
   Tick,
 } from '../service/job.js';
-import { type ConsortiumConfiguration, configurationsUpTo } from '../service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  tableEpochOf,
+} from '../service/reconfiguration.js';
 import { cronSchedule } from '../service/schedule.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import { logStateOf, openConnectedBank } from './connected-bank.js';
 import type { EpochDetails } from './epoch-metrics.js';
 import { epochsPanel } from './epochs-panel.js';
+import type { RecordReader } from './record-reader.js';
 import { ResultWriter } from './result-writer.js';
 import { Session } from './session.js';
 import type { ConnectedBank } from './types.js';
@@ -51,6 +56,10 @@ export class ReconciliationJob implements MainJob {
   #bank: ConnectedBank | null = null;
   /** The feed of a program that has called `apply`. */
   #feed: ProgramFeed | null = null;
+  /** The first epoch of each manifest's table, up to the manifest in force. */
+  #tableEpochs: readonly number[] = [];
+  /** The reader of the previous manifest, while its copy of the last export waits for the next session. */
+  #previousReader: RecordReader | null = null;
 
   /** @throws `INPUT_UNREADABLE` */
   constructor(private readonly context: JobContext) {
@@ -137,10 +146,13 @@ export class ReconciliationJob implements MainJob {
     const session = new Session(consortium, dependencies, setup.suite);
     this.#config = config;
     this.#session = session;
+    this.#tableEpochs = configurationsUpTo(consortium).map(tableEpochOf);
     if (this.#feed) session.reader.follow(this.#feed);
     else if (config.data?.publication && !setup.records)
       session.reader.follow(new PostgresFeed(config, consortium.manifest.schema));
     this.#bank = await openConnectedBank(setup, session, dependencies, options);
+    if (this.#previousReader) session.reader.takeOver(this.#previousReader, this.#bank.node.bases);
+    this.#previousReader = null;
   }
 
   async resume(): Promise<void> {
@@ -153,8 +165,9 @@ export class ReconciliationJob implements MainJob {
   }
 
   /** Looks for the mark that a read of the records, of a result or of a receipt leaves, in any process. */
-  damage({ chain }: ConsortiumConfiguration): string | null {
-    const isDamaged = isMarkedDamaged(basesPath(storeFolder(this.#config.directory, chain.epoch)));
+  damage(consortium: ConsortiumConfiguration): string | null {
+    const folder = storeFolder(this.#config.directory, tableEpochOf(consortium));
+    const isDamaged = isMarkedDamaged(basesPath(folder));
     return isDamaged ? 'the store of bases is damaged, so the table is fetched again' : null;
   }
 
@@ -175,10 +188,9 @@ export class ReconciliationJob implements MainJob {
   }
 
   prune(): void {
-    const { consortium, base } = this.#session!;
+    const { base } = this.#session!;
     this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
-    const firstEpochs = configurationsUpTo(consortium).map(({ chain }) => chain.epoch);
-    this.#results.pruneBases(firstEpochs, base?.summary.root ?? null, (root) =>
+    this.#results.pruneBases(this.#tableEpochs, base?.summary.root ?? null, (root) =>
       this.#bank!.node.pruneBases(root),
     );
   }
@@ -208,8 +220,9 @@ export class ReconciliationJob implements MainJob {
     session.propose({ epoch, manifest: await read(file, epoch), modifiedAt });
   }
 
-  onSwitched({ chain }: ConsortiumConfiguration): void {
-    const from = this.#session!.epoch;
+  onSwitched({ manifest, chain }: ConsortiumConfiguration): void {
+    const { epoch: from, reader } = this.#session!;
+    if (manifest.indexOf(this.#config.bank) >= 0) this.#previousReader = reader;
     if (from < chain.epoch) this.context.log.alert('warn', 'epochs skipped', { from, next: chain.epoch });
   }
 
@@ -217,6 +230,8 @@ export class ReconciliationJob implements MainJob {
     const bank = this.#bank;
     this.#bank = null;
     const closing = bank?.node.close().finally(bank.stopForwarding);
-    await Promise.all([this.#session?.reader.close(), closing]).finally(() => this.#results.state.close());
+    const reader = this.#session?.reader;
+    const keepsExport = reader === this.#previousReader;
+    await Promise.all([reader?.close({ keepsExport }), closing]).finally(() => this.#results.state.close());
   }
 }

@@ -1,7 +1,7 @@
 /** Reads a bank's records in the background: from the program's function or the source in `node.json`, and a feed. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { Base } from '../../data/base/base.js';
+import type { Base, BaseStore } from '../../data/base/base.js';
 import { rebase } from '../../data/base/claims.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
@@ -113,19 +113,27 @@ export class RecordReader {
     this.#fed?.rebase(base);
   }
 
+  /** Takes over the last export from the closed reader of an earlier manifest. */
+  takeOver(previous: RecordReader, bases: BaseStore): void {
+    this.#exports.takeOver(previous.#exports, bases);
+  }
+
   /** Aborts the running read, if there is one. */
   abort(reason: string): void {
     this.#controller?.abort(new DOMException(`the records are not needed: ${reason}`, 'AbortError'));
     this.#controller = null;
   }
 
-  /** Aborts the running read, and waits until no export is being read. It does not wait for the program. */
-  async close(): Promise<void> {
+  /**
+   * Aborts the running read, and waits until no export is being read. It does not wait for the program. With
+   * `keepsExport`, the last export stays for {@link RecordReader.takeOver}.
+   */
+  async close({ keepsExport = false } = {}): Promise<void> {
     this.#isClosed = true;
     this.abort('the bank closes');
     await this.#fed?.close();
     await this.#exportReads.settled();
-    this.#exports.close();
+    if (!keepsExport) this.#exports.close();
   }
 
   async #readFeed(fed: FedTable, run: number, base: Base, signal: AbortSignal): Promise<EpochRecords> {

@@ -85,12 +85,13 @@ export function runFields(run: number): { run: number; scheduled: string | null 
 export const resultState = ({ outcome, seal }: SealedOutput) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
 
-/** A sealed epoch, with the first epoch of its manifest. */
+/** A sealed epoch, with the first epochs of its manifest and of its table. */
 interface NodeResult {
   readonly manifest: Manifest;
   readonly bank: string;
   readonly sealed: SealedOutput;
   readonly firstEpoch: number;
+  readonly tableEpoch: number;
 }
 
 type PendingResult = NodeResult & { readonly info: EpochInfo | null };
@@ -130,7 +131,7 @@ export class ResultWriter {
   readonly #pending = new Map<number, PendingResult>();
   #basesPrunedAt = 0;
   /** The latest result with rows that was written. It is undefined until the folders have been searched. */
-  #latest: Pick<ListFile, 'firstEpoch' | 'result'> | null | undefined;
+  #latest: Pick<ListFile, 'tableEpoch' | 'result'> | null | undefined;
 
   constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>) {
     this.state = new StateFile(config.directory);
@@ -198,7 +199,7 @@ export class ResultWriter {
    * of breaks are durable before the folder that refers to them, and are ignored if a crash comes in between.
    */
   #write(pending: PendingResult): void {
-    const { manifest, bank, sealed, firstEpoch, info } = pending;
+    const { manifest, bank, sealed, tableEpoch, info } = pending;
     const { epoch, seal, draft } = sealed;
     const { results, directory } = this.config;
     const state = resultState(sealed);
@@ -223,10 +224,10 @@ export class ResultWriter {
       return;
     }
     if (this.#latest === undefined) this.#latest = latestListFile(results);
-    const stored = new StoredResults(manifest, directory, firstEpoch);
+    const stored = new StoredResults(manifest, directory, tableEpoch);
     try {
-      // Another manifest may have another schema, so its first result is written as a whole.
-      const earlier = this.#latest?.firstEpoch === firstEpoch ? { ...this.#latest.result, ids: null } : null;
+      // Another table may have another schema, so its first result is written as a whole.
+      const earlier = this.#latest?.tableEpoch === tableEpoch ? { ...this.#latest.result, ids: null } : null;
       const sketchKey = draft ? sketchKeyOf(manifest, ell2.proofToHash(draft.saltProof)) : null;
       const added = stored.add(epoch, sealed.outcome!, sketchKey, earlier);
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
@@ -246,10 +247,10 @@ export class ResultWriter {
       files.set(OBSERVATIONS_FILE, jsonText({ version: 1, changedIn }));
       files.set(
         LIST_FILE,
-        listJson(epochFolder(results, epoch), { directory, firstEpoch, result, previous }),
+        listJson(epochFolder(results, epoch), { directory, tableEpoch, result, previous }),
       );
       write(files, { changesSince: previous?.epoch ?? null });
-      this.#latest = { firstEpoch, result };
+      this.#latest = { tableEpoch, result };
     } finally {
       stored.close();
     }
@@ -257,26 +258,29 @@ export class ResultWriter {
 
   /** Stores the ledger's observations as changes since an earlier epoch, and returns the epoch of their last change. */
   #writeObservations(
-    { manifest, bank, sealed }: NodeResult,
+    { manifest, bank, sealed, firstEpoch }: NodeResult,
     breaks: readonly Break[],
     earlier: number | null,
   ): number {
     const { results } = this.config;
+    // Promises are judged by the draft of the last change, and that of an earlier manifest lacks the new banks.
     const since =
-      earlier === null ? null : unlessRefused(() => lastChangeOf(folderWithSeal(results, earlier)));
+      earlier === null || earlier < firstEpoch
+        ? null
+        : unlessRefused(() => lastChangeOf(folderWithSeal(results, earlier)));
     const lines = observationLines(observe(manifest, bank, { breaks }));
     return new LineHistory(observationsFolder(results)).write(sealed.epoch, since, lines).changedIn;
   }
 
   /**
    * Deletes the bases and breaks that no remaining folder refers to, if `keepResults` is set.
-   * @param firstEpochs the first epoch of each manifest, up to the one in force
+   * @param tableEpochs the first epoch of each manifest's table, up to the one in force
    * @param current the root of the next epoch's base, or null while the bank fetches it
    * @param pruneBefore deletes the earlier bases from the store of the manifest in force
    * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`
    */
   pruneBases(
-    firstEpochs: readonly number[],
+    tableEpochs: readonly number[],
     current: Uint8Array | null,
     pruneBefore: (root: Uint8Array) => void,
   ): void {
@@ -289,10 +293,10 @@ export class ResultWriter {
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
     const root = oldest ? fromHex((oldest.previous ?? oldest.result).base) : current;
     if (!root) return;
-    const firstEpoch = oldest?.firstEpoch ?? firstEpochs.at(-1)!;
-    for (const first of firstEpochs.filter((each) => each < firstEpoch))
+    const tableEpoch = oldest?.tableEpoch ?? tableEpochs.at(-1)!;
+    for (const first of tableEpochs.filter((each) => each < tableEpoch))
       asOutput(directory, () => removeBaseStore(basesPath(storeFolder(directory, first))));
-    if (firstEpoch === firstEpochs.at(-1)) pruneBefore(root);
+    if (tableEpoch === tableEpochs.at(-1)) pruneBefore(root);
     this.#basesPrunedAt = this.#prunedAt;
   }
 

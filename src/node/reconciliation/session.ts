@@ -1,4 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { statementDigest } from '../../consortium/signing/statement.js';
@@ -19,7 +20,12 @@ import { monotonicTime, wallTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields } from '../service/logger.js';
-import { type ConsortiumConfiguration, storeAssembled, storeForwarded } from '../service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  storeAssembled,
+  storeForwarded,
+  tableEpochOf,
+} from '../service/reconfiguration.js';
 import { TICK_MS } from '../service/schedule.js';
 import { type EpochRun, RunStore } from '../storage/run-store.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
@@ -79,6 +85,8 @@ export class Session {
   #lacksBase = false;
   /** The problem and its remedy, if the other banks have failed to supply that base. */
   #baseProblem: string | null = null;
+  /** Whether the bank's votes would let it give up the epoch, as of when it last lacked the base. */
+  #mayAbandon = false;
   /** The run that the bank is to begin as soon as it has its base. */
   #toBegin: BeginOutput | null = null;
   /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
@@ -190,7 +198,10 @@ export class Session {
     const { log, monitor } = this.dependencies;
     const { epoch = this.epoch, manifest } = proposal ?? {};
     this.proposal = proposal;
-    this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null });
+    const isStranded = this.#baseProblem !== null && this.#mayAbandon;
+    const abandons =
+      isStranded && manifest !== undefined && !keepsTable(this.consortium.manifest.body, manifest.body);
+    this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null, abandons });
     const { consent } = this.barrier.status;
     if (!manifest || !consent || !equalBytes(consent.successor, manifest.consortiumId)) return;
     monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
@@ -235,14 +246,14 @@ export class Session {
   /** Recovers after a restart: queues the seals whose results were not written, and moves to the bank's epoch. */
   async resume(node: Node): Promise<void> {
     const { manifest, chain } = this.consortium;
-    const { results, config } = this.dependencies;
+    const { results } = this.dependencies;
     const { next } = node;
     let run = 0;
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
       const page = (await node.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
-        results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch }, null);
+        this.#addResult(sealed, null);
         run = runOf(sealed.seal.header);
       }
       epoch += Math.max(1, page.length);
@@ -296,7 +307,11 @@ export class Session {
   #takeBase(node: Node): void {
     const base = node.next.epoch === this.epoch ? node.base : null;
     this.#lacksBase = !base;
+    this.#mayAbandon = node.mayAbandon;
     if (!base) return;
+    // A consent that abandons the epoch must not outlast its reason. The job offers the manifest again.
+    if (this.#baseProblem && this.proposal) this.propose(null);
+    this.#baseProblem = null;
     this.#base = base;
     this.reader.rebase(base);
   }
@@ -309,12 +324,25 @@ export class Session {
     const silent = this.consortium.manifest.banks
       .filter(({ id }, bank) => id !== config.bank && !lacking.includes(bank))
       .map(({ id }) => id);
-    const remedy = `sign a new manifest from epoch ${epoch}, for example with \`concordat rotate\`, which rebuilds the table from the banks' records`;
+    const remedy = this.#remedyForLostBase();
     this.#baseProblem =
       silent.length === 0
         ? `no bank has the sealed table: ${remedy}`
         : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
     log.alert('error', 'sealed table unavailable', { epoch, reason: this.#baseProblem });
+    // An empty start that was passed over, because the bank had begun the epoch, may be possible now.
+    if (this.proposal && !this.barrier.status.consent) this.propose(this.proposal);
+  }
+
+  #remedyForLostBase(): string {
+    const { epoch } = this;
+    const { manifest, chain } = this.consortium;
+    const lastResort = 'restore the file `bases` at one bank, or create the consortium again';
+    if (epoch === chain.epoch)
+      return `${lastResort}, because a manifest cannot be replaced before its first seal`;
+    const emptyStart = `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`)`;
+    if (this.#mayAbandon) return `${emptyStart}, which rebuilds the table from the banks' records`;
+    return `${emptyStart} if ${manifest.quorum} banks have not voted to commit that epoch, as this one has; otherwise ${lastResort}`;
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
@@ -491,7 +519,9 @@ export class Session {
       )
         this.step({ type: 'assembled', epoch });
     } catch (error) {
-      log.alert('error', 'successor not taken', errorFields(error));
+      // A bank that is still fetching the table signs as soon as it has it.
+      if (this.#baseProblem || !isConcordatError(error, 'RECONFIGURATION_BASE_MISSING'))
+        log.alert('error', 'successor not taken', errorFields(error));
     } finally {
       if (task.type === 'sign') this.step({ type: 'signed', epoch, signature });
     }
@@ -510,7 +540,7 @@ export class Session {
 
   #onSealed(sealed: SealedOutput): void {
     const { epoch, seal } = sealed;
-    const { results, config, log } = this.dependencies;
+    const { log } = this.dependencies;
     const run = runOf(seal.header);
     const begun = epoch === this.epoch ? this.#begun : null;
     const ownInfo = begun && {
@@ -520,8 +550,7 @@ export class Session {
       ...this.oprf?.takeEpochInfo(),
     };
     const state = resultState(sealed);
-    const { manifest, chain } = this.consortium;
-    results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch }, ownInfo);
+    this.#addResult(sealed, ownInfo);
     log.write('info', 'epoch sealed', {
       epoch,
       ...runFields(run),
@@ -533,6 +562,13 @@ export class Session {
     if (state === 'differs') log.alert('error', 'result differs from the seal', { epoch });
     if (begun) this.last = { wasLate: begun.wasLate, isComplete: state === 'complete' };
     this.#advanceTo(epoch + 1, run);
+  }
+
+  #addResult(sealed: SealedOutput, info: EpochInfo | null): void {
+    const { results, config } = this.dependencies;
+    const { manifest, chain } = this.consortium;
+    const tableEpoch = tableEpochOf(this.consortium);
+    results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch, tableEpoch }, info);
   }
 
   #advanceTo(next: number, run: number): void {

@@ -47,8 +47,8 @@ const listShape = v.object({
   version: v.literal(1),
   /** The node's state folder, relative to the epoch's folder, for commands that are given only the latter. */
   directory: v.string(),
-  /** The first epoch of the manifest, which names its store. */
-  firstEpoch: naturalNumber,
+  /** The first epoch of the table, which names its store. */
+  tableEpoch: naturalNumber,
   result: referenceShape,
   previous: v.nullable(referenceShape),
 });
@@ -81,7 +81,7 @@ export function latestListFile(results: string): ListFile | null {
 export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): string =>
   jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
 
-/** Accesses the results of one manifest in a node's store. The node may run meanwhile, in any process. */
+/** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
 export class StoredResults {
   readonly #path: string;
   readonly #history: LineHistory;
@@ -91,10 +91,10 @@ export class StoredResults {
   constructor(
     private readonly format: WireRecordFormat,
     directory: string,
-    firstEpoch: number,
+    tableEpoch: number,
   ) {
     this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
-    this.#path = basesPath(storeFolder(directory, firstEpoch));
+    this.#path = basesPath(storeFolder(directory, tableEpoch));
     this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }
 
@@ -174,7 +174,7 @@ export class StoredResults {
  */
 export function openResultFolder(folder: string, format: WireRecordFormat, directory?: string) {
   const file = readListFile(folder) ?? inputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
-  const results = new StoredResults(format, directory ?? resolve(folder, file.directory), file.firstEpoch);
+  const results = new StoredResults(format, directory ?? resolve(folder, file.directory), file.tableEpoch);
   return { file, results };
 }
 

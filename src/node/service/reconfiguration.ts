@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import {
   assembleReconfiguration,
   encodeReconfiguration,
@@ -87,6 +88,13 @@ export function readManifestFile(file: string, suite: Suite): Manifest {
 /** Returns all configurations up to this one, oldest first. */
 export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumConfiguration[] =>
   last.previous ? [...configurationsUpTo(last.previous), last] : [last];
+
+/**
+ * Returns the first epoch of a configuration's table: that of the latest manifest with an empty start. All manifests
+ * that keep a table use the store of bases in that epoch's folder, so nothing is moved when the manifest changes.
+ */
+export const tableEpochOf = ({ manifest, chain, previous }: ConsortiumConfiguration): number =>
+  previous && keepsTable(previous.manifest.body, manifest.body) ? tableEpochOf(previous) : chain.epoch;
 
 /**
  * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. In its

@@ -4,9 +4,11 @@
  * membership can change on the way.
  */
 
+import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { profileFault } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
+import type { TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -17,7 +19,7 @@ import type { AgreedSettings } from './exchange.js';
 /** A change of a consortium's members. A bank that is added gets the named roles of the manifest. */
 export type MembershipChange =
   | { readonly type: 'add'; readonly bank: string; readonly roles: readonly string[] }
-  | { readonly type: 'remove'; readonly bank: string };
+  | { readonly type: 'remove'; readonly bank: string; readonly emptyStart?: boolean | undefined };
 
 /** Returns the name of the folder for a change's files, such as `add-north`. */
 export const changeName = ({ type, bank }: Pick<MembershipChange, 'type' | 'bank'>): string =>
@@ -59,10 +61,25 @@ export function successorTerms(
       profile: inForce.profile,
       ...(oprf && { oprf: { budget: oprf.budget, allowance: oprf.allowance, period: oprf.period } }),
       ...(roles && { roles }),
+      ...(change.type === 'remove' && change.emptyStart && { emptyStart: true }),
       ...(proofs && { proofs: { ...proofs, contributors: contributors! } }),
     },
     keysProblem: (keys) => keysProblem(inForce, keys, fingerprint),
   };
+}
+
+/** Returns the terms that decide whether a successor keeps the table, before any keys have been exchanged. */
+export function tableTermsOf(
+  { body }: Manifest,
+  ids: readonly string[],
+  { agreed }: AgreedSettings,
+): TableTerms {
+  // Members keep their keys, and any key makes the added bank a newcomer.
+  const banks = ids.map(
+    (id) => body.banks.find((bank) => bank.id === id) ?? { id, identity: new Uint8Array() },
+  );
+  const version = nextKeyVersion(body, { banks, faults: agreed.faults });
+  return { ...agreed, banks, oprf: agreed.oprf && { version } };
 }
 
 /** Returns the roles of the manifest in force, with the banks given by their positions in `ids`. */

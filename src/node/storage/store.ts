@@ -50,6 +50,8 @@ const LOG_STATES: readonly LogState[] = ['existing', 'new', 'init', 'lost'];
 export interface StoreOptions {
   /** The directory, used for this bank and manifest only. It is created if missing. */
   readonly directory: string;
+  /** The directory of the store of bases, if an earlier manifest began the table. It is created if missing. */
+  readonly basesDirectory?: string;
   /** The manifest of the bank's consortium. */
   readonly manifest: Manifest;
   /** The bank's name in the manifest. */
@@ -257,13 +259,16 @@ export const basesPath = (directory: string): string => join(directory, 'bases')
  * Opens the store of bases in a bank's directory. A consortium without a table has only the empty base, and no file.
  * @throws `LogError`, `SQLITE_PACKAGE_MISSING`
  */
-export function openBankBases({
+export async function openBankBases({
   directory,
+  basesDirectory = directory,
   manifest,
   fileSystem = nodeFileSystem,
-}: Pick<StoreOptions, 'directory' | 'manifest' | 'fileSystem'>): StoredBases {
-  if (manifest.hasTable) return fileSystem.openBases(basesPath(directory), manifest);
-  return Object.assign(memoryBases(manifest), { close() {} });
+}: StoreOptions): Promise<StoredBases> {
+  if (!manifest.hasTable) return Object.assign(memoryBases(manifest), { close() {} });
+  if (basesDirectory !== directory)
+    await fileOperation(basesDirectory, 'mkdir', () => fileSystem.makeDirectory(basesDirectory));
+  return fileSystem.openBases(basesPath(basesDirectory), manifest);
 }
 
 const FILES = ['log', 'history'] as const;

@@ -73,7 +73,13 @@ export type BarrierInput =
   /** All epochs before `next` are sealed, the last of them in this run (0 if unknown). */
   | { readonly type: 'sealed'; readonly next: number; readonly run: number }
   /** The operator consents to this successor from `epoch` on or, with null, withdraws the consent. */
-  | { readonly type: 'consent'; readonly epoch: number; readonly successor: Uint8Array | null }
+  | {
+      readonly type: 'consent';
+      readonly epoch: number;
+      readonly successor: Uint8Array | null;
+      /** True if the epoch cannot go on because nobody supplies its base, so that a `go` no longer binds the bank. */
+      readonly abandons?: boolean;
+    }
   /** The answer to `sign`. The signature is null if the bank could not sign. */
   | { readonly type: 'signed'; readonly epoch: number; readonly signature: Uint8Array | null }
   /** The answer to `assemble`, once the reconfiguration is stored. Without it, the output is repeated. */

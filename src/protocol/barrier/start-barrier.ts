@@ -144,7 +144,7 @@ export class StartBarrier {
         if (input.next > gate.epoch) this.#onSealed(input.next, input.run, now);
         break;
       case 'consent':
-        if (input.epoch === gate.epoch) this.#onConsent(input.successor);
+        if (input.epoch === gate.epoch) this.#onConsent(input.successor, input.abandons);
         break;
       case 'signed':
         if (input.epoch === gate.epoch) handshake?.onSigned(input.signature, now.elapsed);
@@ -215,12 +215,12 @@ export class StartBarrier {
     }
   }
 
-  #onConsent(successor: Uint8Array | null): void {
+  #onConsent(successor: Uint8Array | null, abandons = false): void {
     const { handshake, options, epoch } = this;
     if (handshake?.isFinal || epoch === options.firstEpoch) return;
     if (!successor) this.handshake = null;
     // Other banks may have begun the epoch because of this bank's `go`, and may need it for their quorum.
-    else if (this.gate.lastGo > 0) this.outbox.output({ type: 'passed-over', epoch });
+    else if (this.gate.lastGo > 0 && !abandons) this.outbox.output({ type: 'passed-over', epoch });
     else if (!handshake || !equalBytes(handshake.successor, successor))
       this.handshake = new ReconfigurationHandshake(options, epoch, successor);
   }

@@ -111,6 +111,8 @@ export interface ConsortiumOptions {
   readonly before?: Consortium | undefined;
   /** Generates a new OPRF key even if the previous one could be reshared. */
   readonly newKey?: boolean | undefined;
+  /** Declares that the successor starts from the empty base, even if it could keep the table. */
+  readonly emptyStart?: boolean | undefined;
 }
 
 /**
@@ -160,6 +162,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
     ...(options.proofs && { proofs: options.proofs }),
     ...(oprfKey && { oprf: oprfKey.terms }),
     dryRun: true,
+    ...(options.emptyStart && { emptyStart: true }),
     banks: ids.map((id, i) => ({
       id,
       ...keys[i]!.publicKeys,

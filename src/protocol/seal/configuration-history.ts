@@ -1,5 +1,6 @@
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import {
   checkReconfiguration,
   type Reconfiguration,
@@ -13,11 +14,11 @@ import { extendChain, type SealedEpoch } from './sealed-epoch.js';
 /**
  * Returns the chain state of the successor's first epoch. It keeps the old chain's parent, so that seals link
  * across the change. The seed and the leader schedule come from the successor's genesis seed, which was
- * unknown when the banks chose their keys.
+ * unknown when the banks chose their keys. The base stays if the successor keeps the table.
  *
  * @param chain the old chain at the epoch of the reconfiguration
  */
-function successorChain(chain: ChainState, successor: Manifest): ChainState {
+function successorChain(chain: ChainState, inForce: Manifest, successor: Manifest): ChainState {
   const { epoch, parent } = chain;
   const { genesisSeed } = successor;
   return {
@@ -25,6 +26,7 @@ function successorChain(chain: ChainState, successor: Manifest): ChainState {
     epoch,
     parent,
     seed: hash('epoch-seed', uint64(epoch), genesisSeed),
+    base: keepsTable(inForce.body, successor.body) ? chain.base : null,
   };
 }
 
@@ -83,7 +85,7 @@ export class ConfigurationHistory {
         `it starts at epoch ${epoch}, but the next epoch is ${expected}`,
       );
     checkReconfiguration(this.#manifest, reconfiguration, this.suite);
-    this.#chain = successorChain(this.#chain, reconfiguration.successor);
+    this.#chain = successorChain(this.#chain, this.#manifest, reconfiguration.successor);
     this.#manifest = reconfiguration.successor;
   }
 }

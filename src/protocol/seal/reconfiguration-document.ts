@@ -10,6 +10,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { checkSeal } from './check-seal.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
+import { baseAfter } from './sealed-epoch.js';
 
 /** The document's `format`. This string and the member name `succession` are part of the file format. */
 export const RECONFIGURATION_FORMAT = 'concordat-handover';
@@ -42,8 +43,13 @@ export function followReconfiguration(
   const seal = readSeal(last, manifest);
   checkSeal(manifest, seal, suite);
   const { epoch } = seal.header;
-  // A successor inherits only the epoch and the parent from the chain.
-  const end = { ...chain, epoch: epoch + 1, parent: parentOf(epoch, seal.commit.value, seal.root) };
+  // A successor inherits only the epoch, the parent and the base, all of which the seal's signatures cover.
+  const end = {
+    ...chain,
+    epoch: epoch + 1,
+    parent: parentOf(epoch, seal.commit.value, seal.root),
+    base: baseAfter(manifest, seal),
+  };
   const history = new ConfigurationHistory(manifest, suite, end);
   history.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
   return { manifest: history.manifest, chain: history.chain };

@@ -22,7 +22,8 @@ export const MAX_POSTPONEMENTS = 256;
 
 /**
  * Serves the bases in this bank's store to a peer's `BaseFetcher`. A base holds only rows of results, to which every
- * bank of the manifest is entitled.
+ * bank of the manifest is entitled. Of the bases of earlier manifests it serves only the inherited one, because a
+ * bank that has joined is not entitled to the table's past.
  *
  * Two limits protect against amplification. The rate limiter grants each peer about two whole tables in an epoch.
  * They are paced at {@link BYTES_PER_DELTA}, so that serving a large table does not hold up the epoch.
@@ -46,7 +47,7 @@ export class BaseServer {
     const { root, height, subtrees } = request;
     const [first] = subtrees;
     if (first === undefined) return false;
-    const base = this.bases.get(root);
+    const base = this.bases.getForPeer(root);
     if (!base) {
       this.context.sender.send(from, { type: 'base-part', root, height, first, children: [] });
       return true;

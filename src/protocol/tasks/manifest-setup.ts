@@ -78,6 +78,8 @@ export interface ManifestSetupOptions {
   readonly predecessor?:
     | { readonly manifest: Manifest; readonly oprfShare?: Uint8Array | undefined }
     | undefined;
+  /** Declares that the manifest does not keep its predecessor's table, as when every copy of it is lost. */
+  readonly emptyStart?: boolean | undefined;
 }
 
 /**
@@ -250,6 +252,7 @@ export class ManifestSetup {
         banks,
         ...(oprf && { oprf: { ...oprf, version, predecessor } }),
         ...(roles && { roles: readRoles(roles, banks) }),
+        ...(this.#options.emptyStart && { emptyStart: true }),
       },
       this.#suite.bls,
     );

@@ -12,7 +12,7 @@ export const MAX_SUBTREES = 1024;
 /** A part may omit the rest of the requested subtrees once its children have this many bytes. */
 export const PART_BYTES: number = 1 << 20;
 
-/** Requests the children of subtrees of a base. It is unsigned, because every bank is entitled to every base. */
+/** Requests the children of subtrees of a base. It is unsigned, because all banks are entitled to the same bases. */
 export interface BaseRequestMessage {
   /** The root of the base, 32 bytes. */
   readonly root: Uint8Array;

@@ -2,6 +2,7 @@ import { newKeyReason, type Shareholders } from '../../consortium/dkg/resharing-
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
 import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../consortium/manifest/profile.js';
+import { emptyStartReason, type TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { ManifestProposal } from '../../consortium/setup/manifest-proposal.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
@@ -22,6 +23,7 @@ export function consortiumLines(
     parameters,
     proofs,
     oprf,
+    emptyStart,
   }: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
@@ -38,6 +40,7 @@ export function consortiumLines(
     ...label('Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`, paint),
     ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
     ...label('Schema', table, paint),
+    ...(emptyStart ? label('Table', 'starts empty, as the manifest declares', paint) : []),
     ...label('Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', '), paint),
     ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })]).flatMap(
       ([name, text]) => label(name, text, paint),
@@ -67,6 +70,18 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
     ],
     ['OPRF key', `version ${version}${fate}`],
   ];
+}
+
+/** Says whether a successor keeps the table, and which banks then receive it. Returns null if epochs use no base. */
+export function describeInheritance(before: TableTerms, after: TableTerms): string | null {
+  if (!isTable(after.schema) || after.schema.absence === 'abstain') return null;
+  const reason = emptyStartReason(before, after);
+  if (reason) return `starts empty, because ${reason}`;
+  const joining = after.banks
+    .map(({ id }) => id)
+    .filter((id) => !before.banks.some((bank) => bank.id === id));
+  if (joining.length === 0) return 'is kept';
+  return `is kept: ${listedNames(joining)} will fetch every row that it has before the change, but no earlier table`;
 }
 
 /** Returns the privacy notice as labelled terminal lines. */

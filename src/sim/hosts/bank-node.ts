@@ -35,7 +35,7 @@ export interface BankNodeOptions {
   readonly chain: ChainState;
   /** The number of sealed epochs kept for banks that catch up, at least 2. By default all are kept. */
   readonly keepEpochs?: number | undefined;
-  /** The bank's empty store of bases. By default it is a new one in memory. */
+  /** The bank's store of bases. By default it is a new one in memory. */
   readonly bases?: BaseStore;
   /** The dataset of the first epoch. */
   readonly dataset: Dataset;

@@ -4,6 +4,7 @@ import type { ReconfigurationSignature } from '../../consortium/reconfiguration/
 import { countingSuite, type SignatureCounts } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { BaseStore } from '../../data/base/base.js';
 import { memoryBases, siblingBases } from '../../data/base/base-store.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -67,6 +68,8 @@ export class SimulatedConsortium {
   readonly #firstEpoch: number;
   #epoch: number;
   #crashesEnabled = true;
+  /** Whether new banks fetch the inherited base before the first epoch starts, so that its bounds on time apply. */
+  readonly #fetchesFirst: boolean;
   #current!: RunningEpoch;
   /** The planned runs of the current epoch, with the datasets that the banks commit to. */
   #runs: readonly Required<PlannedRun>[] = [];
@@ -79,7 +82,7 @@ export class SimulatedConsortium {
    * Sets up the banks. Under the private profile they obtain their first OPRF outputs here. Nothing else is
    * sent before the first {@link SimulatedConsortium.runEpoch}.
    * @param previous the simulation under the previous manifest, from which the banks keep their OPRF elements
-   * and budget counters
+   * and budget counters, and their bases if the table is kept
    */
   constructor(
     private readonly options: SimulatedConsortiumOptions,
@@ -134,6 +137,9 @@ export class SimulatedConsortium {
         !options.oprf?.maySitOut &&
         !options.runs,
     });
+    const inherited = chain.base ? previous : undefined;
+    if (inherited) this.checker.inherit(inherited.checker);
+    this.#fetchesFirst = inherited !== undefined && isTimely(network);
     this.#oprfRounds =
       manifest.oprf &&
       new OprfRounds({
@@ -174,11 +180,11 @@ export class SimulatedConsortium {
         manifest,
         chain,
         keepEpochs: options.keepEpochs,
-        bases: createBases(),
+        bases: inherited?.basesOf(banks[index]!.id) ?? createBases(),
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         mayCrash: () => this.#crashesEnabled,
         dataset: this.#current.datasets[index]!,
-        sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0,
+        sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0 || this.#fetchesFirst,
         adversary,
         reconcile: (request) => {
           const outcome = reconcile(request);
@@ -235,8 +241,9 @@ export class SimulatedConsortium {
    * options.
    */
   runEpoch(datasets?: readonly Dataset[]): EpochRecord {
-    if (datasets) {
-      this.#beginEpoch(datasets);
+    if (datasets) this.#beginEpoch(datasets);
+    else if (this.#fetchesFirst) this.#fetchInheritedBase();
+    if (datasets || this.#fetchesFirst) {
       this.#world.resetDepths();
       if (this.#runs.length === 0)
         for (const i of this.#nodes.keys())
@@ -287,6 +294,11 @@ export class SimulatedConsortium {
     return this.#nodes[bank]!.bank.next;
   }
 
+  /** @internal Returns the store of bases of the bank with this name, if it is a member. */
+  basesOf(id: string): BaseStore | undefined {
+    return this.#nodes[this.consortium.manifest.indexOf(id)]?.bases;
+  }
+
   /** Returns the first page of encoded sealed epochs that a bank would send to a bank that is catching up. */
   sealedEpochs(bank: number): readonly Uint8Array[] {
     return this.#nodes[bank]!.historyPage(this.#firstEpoch);
@@ -294,13 +306,32 @@ export class SimulatedConsortium {
 
   /**
    * Asks an honest bank to sign that `successor` replaces the manifest from `epoch` on. Returns null if the
-   * bank does not sign.
+   * bank does not sign. A bank that is fetching its base is first given time for that.
    * @throws `WAL_CONFLICT` if the bank has signed a conflicting statement
    */
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
+    this.#awaitBase(bank);
     this.#reconfigurationSignature = null;
     this.#inject(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch));
     return this.#reconfigurationSignature;
+  }
+
+  /** Runs until a bank has the base of its next epoch. */
+  #awaitBase(bank: number): void {
+    const { network, patience = DEFAULT_PATIENCE } = this.options;
+    const until = () => this.#nodes[bank]!.bank.base !== null;
+    if (!until()) this.#runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+  }
+
+  /** Lets the banks fetch the inherited base, as nodes do at the start barrier, and restarts the checker's clock. */
+  #fetchInheritedBase(): void {
+    this.#runWorld({ maxTimeMs: Math.max(0, ...(this.options.startsMs ?? [])) });
+    for (const bank of this.#honest().filter((each) => !this.#nodes[each]!.bank.base)) {
+      this.#inject(bank, this.#nodes[bank]!.catchUp());
+      this.#awaitBase(bank);
+    }
+    const absent = new Set([...this.#absent(), ...this.#sittingOut]);
+    this.checker.beginEpoch(this.#epoch, this.#current.datasets, absent);
   }
 
   /** Returns whether every honest bank has finished this epoch or is excused from it. */

@@ -66,9 +66,21 @@ export class BaseChecker extends GuaranteeChecker {
     return this.#base.rows;
   }
 
-  beginEpoch(epoch: number): void {
+  /** Continues the table of the previous manifest. Of its bases, only the last one may be served. */
+  inherit(previous: BaseChecker): void {
+    previous.#runDeferred();
+    this.#base = previous.#base;
+    this.#mostLeaves = this.#base.leaves;
+    this.#resultRoots.add(toHex(this.#base.root));
+  }
+
+  #runDeferred(): void {
     this.#deferred?.();
     this.#deferred = null;
+  }
+
+  beginEpoch(epoch: number): void {
+    this.#runDeferred();
     this.#epoch = epoch;
     this.#served.clear();
   }
@@ -85,7 +97,7 @@ export class BaseChecker extends GuaranteeChecker {
     const name = `honest ${this.nameOf(from)}`;
     if (message.type === 'base-part' && message.children.length > 0) {
       if (!this.#resultRoots.has(toHex(message.root)))
-        this.alarm('confidentiality', `${name} serves a base that is no result`);
+        this.alarm('confidentiality', `${name} serves a base that is no result of this manifest`);
       this.#onServed(from, to, message.children.length);
     }
     if (!isEpochMessage(message) || epochOf(message) !== this.#epoch) return;

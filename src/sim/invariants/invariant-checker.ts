@@ -128,6 +128,13 @@ export class InvariantChecker {
       this.#bases = new BaseChecker(facts, facts.bases, this.#alarm);
   }
 
+  /** @internal Continues from the checker of the previous manifest, whose table is kept. Call it before the first epoch. */
+  inherit(previous: InvariantChecker): void {
+    this.#baseRows = previous.#baseRows;
+    if (previous.#bases) this.#bases?.inherit(previous.#bases);
+    if (previous.#privacy) this.#privacy?.inherit(previous.#privacy);
+  }
+
   /**
    * Starts checking a new epoch. Earlier violations are kept.
    * @param datasets the dataset that each bank commits to, including any falsifications by Byzantine banks

@@ -63,6 +63,8 @@ export class PrivacyChecker {
   /** The dealings whose headers banks have decoded, by fragment root (hex). A Byzantine dealer may copy the root of another. */
   readonly #dealings = new Map<string, Set<Dispersal>>();
   readonly #reported = new Set<string>();
+  /** The checker of the previous manifest, if its table was kept. */
+  #previous: PrivacyChecker | undefined;
 
   constructor(
     private readonly facts: CheckerFacts,
@@ -73,6 +75,11 @@ export class PrivacyChecker {
     const byzantine = [...ids.keys()].filter((bank) => !honest.includes(bank));
     this.#parties = [...honest.map((bank) => [bank]), byzantine];
     this.#threshold = 2 * faults + 1 - Math.min(faults, byzantine.length);
+  }
+
+  /** Counts the epochs of the previous manifest as sources of the base's records. */
+  inherit(previous: PrivacyChecker): void {
+    this.#previous = previous;
   }
 
   /** Notes what each bank holds in an epoch. */
@@ -122,15 +129,22 @@ export class PrivacyChecker {
     const row = rowOf({ schema, oprf: this.privacy.oprfElementBytes > 0 ? {} : null }, 0, leaf);
     if (!row) return;
     const entry = entryOf(schema, row.bytes);
+    if (this.#wasHeld(entry, this.facts.faults + 1)) return;
+    const key = toHex(entry.keyDigest).slice(0, 8);
+    this.#report(`${this.#name([to])} fetches a record under key ${key} that too few honest banks held`);
+  }
+
+  /** Returns whether some epoch of the table could seal this record, with at least this many honest holders. */
+  #wasHeld(entry: Entry, minHolders: number): boolean {
+    const threshold = Math.max(this.#threshold, minHolders);
     const mayStemFrom = ([epoch, { datasets }]: [number, EpochKnowledge]): boolean => {
       const holders = this.#honestHolders(epoch, entry);
       const versions = new Set(holders.map((bank) => toHex(datasets[bank]!.get(entry.keyDigest)!.digest)));
       // If the holders disagree, the rules may combine their fields into a record that none of them has.
-      return holders.length >= this.#threshold && (versions.size > 1 || versions.has(toHex(entry.digest)));
+      return holders.length >= threshold && (versions.size > 1 || versions.has(toHex(entry.digest)));
     };
-    if ([...this.#epochs].some(mayStemFrom)) return;
-    const key = toHex(entry.keyDigest).slice(0, 8);
-    this.#report(`${this.#name([to])} fetches a record under key ${key} that too few honest banks held`);
+    if ([...this.#epochs].some(mayStemFrom)) return true;
+    return this.#previous ? this.#previous.#wasHeld(entry, minHolders) : false;
   }
 
   #onNewView({ epoch, view, saltProof }: MessageOf<'new-view'>): void {

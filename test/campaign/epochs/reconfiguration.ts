@@ -83,7 +83,10 @@ export class ReconfigurationRun {
     this.#reconfiguration = this.#assembled(this.#successor, epoch, signers);
     if (!this.#reconfiguration)
       return { term: null, faults: [...faults, 'termination: no quorum for a successor'] };
+    const base = this.#mustKeepTable() ? history.chain.base : null;
     history.reconfigure(this.#reconfiguration);
+    if (!isSame(history.chain, { ...history.chain, base }))
+      faults.push(`base: the successor ${base ? 'does not keep' : 'keeps'} the table`);
     return { term: { ...this.#next, chain: history.chain }, faults };
   }
 
@@ -126,6 +129,28 @@ export class ReconfigurationRun {
     return [teller!, ...others]
       .filter((bank) => !isSame(next.chainOf(bank), history.chain))
       .map((bank) => `agreement: ${this.#next.ids[bank]} goes on elsewhere than the line of manifests leads`);
+  }
+
+  /** Checks that no honest bank would serve a base of the old manifest, other than the inherited one. */
+  checkOlderBases(next: SimulatedConsortium, { base }: ChainState): string[] {
+    const codec = sealedEpochCodec(this.#old.size);
+    const older = this.simulation
+      .sealedEpochs(this.#honest[0]!)
+      .map((epoch) => decode(codec, epoch).seal.base.root)
+      .filter((root) => !base || !equalBytes(root, base.root));
+    return this.#next.ids
+      .filter((id) => older.some((root) => next.basesOf(id)!.getForPeer(root)))
+      .map((id) => `confidentiality: ${id} offers a base from before the inherited one`);
+  }
+
+  /** Restates the rule of inheritance from the plan. The schema and the profile never change in a scenario. */
+  #mustKeepTable(): boolean {
+    const { emptyStart, leaving } = this.scenario.reconfiguration!;
+    const { oprf, faults } = this.#old;
+    if (emptyStart || leaving.length > faults) return false;
+    if (!oprf) return true;
+    const successor = this.#successor;
+    return successor.faults <= faults && equalBytes(oprf.commitments[0]!, successor.oprf!.commitments[0]!);
   }
 
   get #successor(): Manifest {
@@ -171,6 +196,7 @@ export class ReconfigurationRun {
       oprf: scenario.oprf,
       before: this.simulation.consortium,
       newKey: this.scenario.reconfiguration!.newKey,
+      emptyStart: this.scenario.reconfiguration!.emptyStart,
     });
   }
 

@@ -51,7 +51,7 @@ export function drawReconfiguration({ banks, byzantine }: Scenario, random: Rand
   });
   const rekeyed = honest.slice(0, random.int(3)).filter((bank) => !leaving.includes(bank));
   const late = random.chance(0.3) ? honest.slice(0, 1 + random.int(honest.length)) : [];
-  return { joining, leaving, rekeyed, late };
+  return { joining, leaving, rekeyed, late, emptyStart: random.fork('empty start').chance(0.15) };
 }
 
 function withLostDisk(scenario: Scenario, delta: number, random: Random): Scenario {

@@ -38,6 +38,8 @@ export interface EpochVerdict {
   readonly caughtUp: number;
   /** Whether an epoch followed under another manifest. */
   readonly reconfigured: boolean;
+  /** Whether that epoch started from the table of the previous manifest. */
+  readonly keptTable: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
   /** Whether an epoch was sealed with a later run than its first. */
@@ -68,6 +70,7 @@ export class EpochCampaign {
   readonly #suite: Suite;
   readonly #keys: BankKeys[] = [];
   #reconfigured = false;
+  #keptTable = false;
   #earlierRun = false;
   #situations = new Set<BaseSituation>();
 
@@ -89,6 +92,7 @@ export class EpochCampaign {
     const records: EpochRecord[] = [];
     const acted = new Set<string>();
     this.#reconfigured = false;
+    this.#keptTable = false;
     this.#earlierRun = false;
     this.#situations = new Set();
     let violations: string[];
@@ -111,6 +115,7 @@ export class EpochCampaign {
       situations: this.#situations,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
+      keptTable: this.#keptTable,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
       acted,
     };
@@ -132,11 +137,12 @@ export class EpochCampaign {
       return [...violations, ...change.contest(reconfiguration.late, datasets)];
     }
     const { term, faults } = change.agree();
-    if (!term) return [...violations, ...faults];
+    if (!term || faults.length > 0) return [...violations, ...faults];
     const next = new SimulatedConsortium(this.#optionsOf(term, acted), simulation);
-    violations.push(...faults, ...this.#runEpochs(next, term.scenario, epochs, 1, records));
+    violations.push(...this.#runEpochs(next, term.scenario, epochs, 1, records));
     this.#reconfigured = true;
-    return [...violations, ...change.follow(next)];
+    this.#keptTable = term.chain!.base !== null;
+    return [...violations, ...change.follow(next), ...change.checkOlderBases(next, term.chain!)];
   }
 
   /**

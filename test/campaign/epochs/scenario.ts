@@ -98,6 +98,8 @@ export interface ReconfigurationPlan {
   readonly rekeyed: readonly number[];
   /** Generates a new OPRF key even if the old one could be reshared. */
   readonly newKey?: boolean;
+  /** Declares an empty start even if the table could be kept. */
+  readonly emptyStart?: boolean;
   /**
    * Honest banks that start the next epoch under the old manifest while the others have signed the successor.
    * The scenario then ends after checking that only one of the two succeeds. If empty, one epoch runs under

@@ -103,6 +103,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
     variables.FINGERPRINT = '0'.repeat(64);
     const misled = start(addLine, 'north');
     await said([misled], 'do not have the fingerprint');
+    expect(misled.output).toContain('the sealed table is kept: central will fetch every row');
     misled.child.kill();
     await misled.ended;
     expect(existsSync(folder.at('exchange/add-central/north.reveal.json'))).toBe(false);

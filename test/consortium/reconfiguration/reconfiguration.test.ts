@@ -24,6 +24,8 @@ let next: Fixture;
 let other: Fixture;
 /** Epochs under the old manifest. */
 let before: SealedEpoch[];
+/** The stores in which those epochs left their bases. */
+let stores: Net['bases'];
 
 const options = { parameters: { statistics: 'none' as const } };
 const sealedBy = (net: Net): SealedEpoch[] => net.output(0, 'sealed').map(({ seal }) => ({ seal }));
@@ -35,6 +37,7 @@ beforeAll(async () => {
   const net = new Net(old);
   for (let epoch = 0; epoch < CHANGE + 1; epoch++) net.start().run();
   before = sealedBy(net);
+  stores = net.bases;
 });
 
 const signed = (
@@ -99,7 +102,15 @@ describe('a reconfiguration', () => {
 
   it('is signed by a bank once, and only where it has signed nothing yet; two of one epoch prove it faulty', () => {
     const { manifest, secrets, suite } = old;
-    const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain: history(1).chain });
+    const bases = stores[1]!;
+    const bank = new Bank({
+      manifest,
+      index: 1,
+      secrets: secrets[1]!,
+      suite,
+      chain: history(1).chain,
+      bases,
+    });
     const succeed = (successor: Manifest, epoch = CHANGE) =>
       bank.step({ type: 'reconfigure', epoch, successor });
     const effects = succeed(next.manifest);
@@ -111,7 +122,7 @@ describe('a reconfiguration', () => {
     expect(codeOf(() => succeed(other.manifest, CHANGE + 1))).toBe('WAL_TOO_FAR_AHEAD');
     // Goes on in a later epoch, with a log that has dropped the earlier ones: what it signed in them it cannot know.
     const { chain } = history(1);
-    const later = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
+    const later = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain, bases });
     const input = { type: 'reconfigure', successor: other.manifest } as const;
     expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('WAL_CONFLICT');
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
@@ -187,7 +198,14 @@ describe('a consortium that changes', () => {
     const { chain } = made;
     const net = new Net(next);
     for (const [index, secrets] of next.secrets.entries())
-      net.banks[index] = new Bank({ manifest: next.manifest, index, secrets, suite: next.suite, chain });
+      net.banks[index] = new Bank({
+        manifest: next.manifest,
+        index,
+        secrets,
+        suite: next.suite,
+        chain,
+        bases: stores[index] ?? net.bases[index]!,
+      });
     for (let epoch = 0; epoch < 2; epoch++) net.start().run();
     const after = sealedBy(net);
     expect(after.map(({ seal }) => seal.header.epoch)).toEqual([CHANGE, CHANGE + 1]);

@@ -160,7 +160,10 @@ export function searchHistories(profile: Profile, weakened: Partial<Rules> = {})
       for (const next of bankSteps(bank, state.base, profile, rules))
         yield { ...state, banks: sorted(state.banks.map((each, at) => (at === index ? next : each))) };
     yield* epochs(state, profile, rules);
-    // The next base is empty if the tombstones outnumber the rows, or the manifest changes.
+    // A successor that keeps the table may replace a bank by a new one, which has no base yet.
+    for (const index of state.banks.keys())
+      yield { ...state, banks: sorted(state.banks.with(index, { ...fresh, isCurrent: false })) };
+    // The next base is empty if the tombstones outnumber the rows, or a successor starts empty.
     yield {
       base: 0,
       isSuspended: false,

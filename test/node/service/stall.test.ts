@@ -23,10 +23,16 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
     results: { state: new StateFile(directory), progress: { served: 0 } },
     schedule: { due: () => 0 },
     isRequested: () => true,
+    wake() {},
   };
   const consortium = { manifest: MANIFEST, chain: genesisChain(MANIFEST), earlierEpochs: [] };
   const session = new Session(consortium as never, dependencies as never, suite);
-  const connected = { node: { next: { epoch: 0 }, base: null }, linked: () => [1, 2], announce() {} };
+  session.step({ type: 'sealed', next: 1, run: 0 });
+  const connected = {
+    node: { next: { epoch: 1 }, base: null, mayAbandon: true },
+    linked: () => [1, 2],
+    announce() {},
+  };
   await session.tick(connected as never, true);
   expect(session.notReadyReason).toMatch(/^it is fetching/);
 
@@ -41,7 +47,7 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
     [
       'error',
       'sealed table unavailable',
-      { reason: expect.stringMatching(/^no bank has the .* new manifest/) },
+      { reason: expect.stringMatching(/^no bank has the .* new manifest .* --empty-start/) },
     ],
     ['warn', 'epoch not begun', { reason: expect.stringContaining('a (wish none, stage unavailable)') }],
   ]);

@@ -54,18 +54,20 @@ describe('the mark of a dry run', () => {
     expect(toHex(consortiumId)).not.toBe(toHex(dry.manifest.consortiumId));
   });
 
-  it('is one of two bytes where it lies in the manifest, and no other', () => {
+  it('is a signed bit of the flags, whose unused bits must be zero', () => {
     const [one, other] = [real.manifest.encode(), dry.manifest.encode()];
     const place = one.findIndex((byte, i) => byte !== other[i]);
     expect([one[place], other[place]]).toEqual([0, 1]);
-    for (const byte of [2, 3, 0x80, 0xff]) {
+    for (const byte of [4, 5, 0x80, 0xff]) {
       const bad = one.slice();
       bad[place] = byte;
       expect(codeOf(() => Manifest.decode(bad, real.suite))).toBe('ENCODING_NOT_CANONICAL');
     }
     const unmarked = other.slice();
-    unmarked[place] = 0;
-    expect(codeOf(() => Manifest.decode(unmarked, dry.suite))).toBe('MANIFEST_SIGNATURE_INVALID');
+    for (const flags of [0, 2, 3]) {
+      unmarked[place] = flags;
+      expect(codeOf(() => Manifest.decode(unmarked, dry.suite))).toBe('MANIFEST_SIGNATURE_INVALID');
+    }
   });
 
   it('is in the document, which can neither deny nor leave it out', () => {

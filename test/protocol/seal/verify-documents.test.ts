@@ -35,7 +35,7 @@ it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
 
 /** Runs two epochs under a new manifest, which takes over from the first epoch of `previous`. */
 async function configuration(name: string, previous?: Configuration): Promise<Configuration> {
-  const fixture = await consortium(4, 1, { name, parameters: { statistics: 'none' } });
+  const fixture = await consortium(4, 1, { name, emptyStart: true, parameters: { statistics: 'none' } });
   const { manifest, suite } = fixture;
   const reconfiguration = previous && reconfigurationTo(fixture, previous, [0, 1, 2]);
   const chain = previous
