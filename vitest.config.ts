@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { withCachedCrypto } from './test/runner/cached-crypto.js';
+import { V8_FLAGS } from './test/runner/v8-flags.js';
 import { SLOW_FILES } from './test/slow-files.js';
 
 const TESTS = ['test/**/*.test.ts'];
@@ -36,15 +38,31 @@ const ALONE = [
 ];
 
 export default defineConfig({
+  plugins: [
+    {
+      name: 'cached-crypto',
+      transform(source, path) {
+        const code = withCachedCrypto(source, path);
+        // Appended code moves no line, so the source map stays valid.
+        return code === null ? null : { code, map: null };
+      },
+    },
+  ],
   test: {
     testTimeout: 120_000,
     hookTimeout: 120_000,
     expect: { poll: { timeout: 60_000 } },
-    setupFiles: ['test/seeded.ts'],
+    globalSetup: ['test/runner/global-setup.ts'],
+    setupFiles: ['test/runner/setup.ts', 'test/seeded.ts'],
     pool: 'forks',
     maxWorkers: 2,
     // Simulations allocate many short-lived objects, which a larger young generation collects less often.
-    execArgv: ['--max-semi-space-size=64'],
+    execArgv: [
+      '--min-semi-space-size=64',
+      '--max-semi-space-size=64',
+      '--initial-old-space-size=512',
+      ...V8_FLAGS,
+    ],
     projects: [
       {
         extends: true,
@@ -53,7 +71,6 @@ export default defineConfig({
           include: TESTS,
           exclude: [...LEFT_OUT, ...ALONE, ...RUNS],
           isolate: false,
-          setupFiles: ['test/proven-once.ts'],
         },
       },
       {
@@ -63,7 +80,7 @@ export default defineConfig({
           include: RUNS,
           exclude: [...LEFT_OUT, ...ALONE],
           isolate: false,
-          setupFiles: ['test/proven-once.ts', 'test/sim/remembered.ts'],
+          setupFiles: ['test/sim/remembered.ts'],
         },
       },
       { extends: true, test: { name: 'alone', include: ALONE, exclude: [...LEFT_OUT] } },

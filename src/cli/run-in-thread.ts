@@ -2,7 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { failureLine } from '../report/terminal/failure.js';
 import { STOP_SIGNALS, StopGate, stoppedAfterWriting } from '../system/signals.js';
-import { Thread } from '../system/thread.js';
+import { builtProgram, Thread } from '../system/thread.js';
 import { progressOn } from './progress.js';
 
 /** The data that a command's thread receives from the main thread. */
@@ -59,7 +59,7 @@ export async function runInThread(args: readonly string[]): Promise<number> {
     phase: phase.shared,
     isTerminal: process.stdout.isTTY === true,
   };
-  const { worker, exited } = new Thread(new URL('./worker.js', import.meta.url), {
+  const { worker, exited } = new Thread(builtProgram('cli/worker.js'), {
     workerData,
     stdout: true,
     stderr: true,

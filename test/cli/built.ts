@@ -1,7 +1,6 @@
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { vi } from 'vitest';
 
 /** The project's directory. */
@@ -63,10 +62,6 @@ export function spawned(cwd: string, ...args: readonly string[]): Run {
   });
   return { code: status, stdout, stderr };
 }
-
-/** Like {@link spawned}, for commands that must run at the same time. Rejects if the command fails. */
-export const concurrently = (cwd: string, ...args: readonly string[]): Promise<Omit<Run, 'code'>> =>
-  promisify(execFile)(process.execPath, [MAIN, ...args], { cwd });
 
 /**
  * Runs the command line inside this process, from the sources. This needs no build, and avoids loading the

@@ -10,7 +10,7 @@ import type * as suites from '../../src/protocol/local/memoised-suite.js';
 // Memoises the cryptography of simulations. A small simulation spends most of its time making keys, proving
 // their possession, signing and verifying. The same seed gives the same keys, and these operations are pure
 // functions, so a file with a hundred simulations needs each result only once. Keys from a mnemonic and their
-// proofs are memoised by ../proven-once.ts.
+// proofs are memoised by ../runner/cached-crypto.ts.
 
 /** Returns the result of `compute`, which is called only once for each name. */
 function remember<T>(known: Map<string, unknown>, name: string, compute: () => T): T {

@@ -152,8 +152,9 @@ export function coreVerify(
  * SkToPk (§2.4): returns the 48-byte public key of a secret key.
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
  */
-export const publicKeyOf = (secretKey: Uint8Array): Uint8Array =>
-  scheme.getPublicKey(expectSecretKey(secretKey)).toBytes();
+export function publicKeyOf(secretKey: Uint8Array): Uint8Array {
+  return scheme.getPublicKey(expectSecretKey(secretKey)).toBytes();
+}
 
 /**
  * PopProve (§3.3.2): a signature on the public key itself, in its own domain.

@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Api, COUNTING_MACHINE } from '../../node/service/ledger-api.js';
 import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
-import { build, ROOT } from '../built.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
+import { build } from '../built.js';
 import { Folder } from '../folder.js';
 
 const FOUNDERS = ['north', 'south', 'east', 'west'];
@@ -18,7 +18,7 @@ const variables: Record<string, string> = {};
 function start(line: string, BANK = '') {
   const words = line.replace(/\$([A-Z]+)/g, (_, name) => ({ ...variables, BANK })[name as 'BANK']).split(' ');
   const env = { ...process.env, CONCORDAT_PASSWORD: PASSWORD };
-  const child = spawn(process.execPath, [join(ROOT, 'dist/cli/main.js'), ...words], {
+  const child = spawn(process.execPath, [BUNDLED_CLI, ...words], {
     cwd: folder.path,
     env,
   });

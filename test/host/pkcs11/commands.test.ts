@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { build, concordat, ROOT, refusal } from '../../cli/built.js';
+import { build, concordat, refusal } from '../../cli/built.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 
 const world = new World();
@@ -20,7 +20,7 @@ const wordsOf = (line: string, bank = ''): string[] =>
 
 /** Starts a command line in a process of its own. */
 function start(line: string, bank = '', nodeOptions: readonly string[] = []) {
-  const program = [...nodeOptions, join(ROOT, 'dist/cli/main.js')];
+  const program = [...nodeOptions, BUNDLED_CLI];
   const child = spawn(process.execPath, [...program, ...wordsOf(line, bank)], { cwd: world.path });
   children.push(child);
   const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };

@@ -1,16 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, renameSync, utimesSync } from 'node:fs';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import * as logger from '../../../src/cli/node-logger.js';
 import { run } from '../../../src/cli/program.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
-import { ROOT } from '../../cli/built.js';
 import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { MatchingWorld } from './world.js';
 
 const GUIDE = textOf('docs/guides/run-matching.md');
@@ -46,7 +45,7 @@ const type = (lines: readonly string[], ...extra: string[]) =>
 async function start(banks: readonly string[]): Promise<void> {
   const from = world.lines.length;
   for (const bank of banks) {
-    const command = [join(ROOT, 'dist/cli/main.js'), 'node', '--config', `${bank}/node.json`];
+    const command = [BUNDLED_CLI, 'node', '--config', `${bank}/node.json`];
     const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'inherit'] });
     createInterface(child.stdout).on('line', (line) => world.lines.push(JSON.parse(line)));
     children.set(bank, child);

@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { secureTransport } from '../../../src/host/transport/pipe/secure-transport.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
-import { build, ROOT } from '../../cli/built.js';
+import { build } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { PASSWORD, until } from '../service/world.js';
 
 const FOUNDERS = ['a', 'b', 'c', 'd'];
@@ -24,7 +24,7 @@ it('banks without addresses or data files create a consortium, and admit a fifth
     folder.remove();
   });
   const command = (line: string) => {
-    const child = spawn(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...line.split(' ')], {
+    const child = spawn(process.execPath, [BUNDLED_CLI, 'node', ...line.split(' ')], {
       cwd: folder.path,
       env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,9 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ROOT } from '../../cli/built.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { Api, COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, freeAddresses, World } from './world.js';
 
@@ -36,7 +35,7 @@ export class NodeProcesses extends World {
   async spawn(banks: Iterable<string>, ...args: string[]): Promise<void> {
     const from = this.lines.length;
     for (const bank of banks) {
-      const command = [join(ROOT, 'dist/cli/main.js'), 'node', '--config', `${bank}/node.json`, ...args];
+      const command = [BUNDLED_CLI, 'node', '--config', `${bank}/node.json`, ...args];
       const child = spawn(process.execPath, command, {
         cwd: this.path,
         stdio: ['ignore', 'pipe', 'inherit'],

@@ -2,9 +2,10 @@ import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
-import { build, concordat, concurrently, refusal } from '../../cli/built.js';
+import { build, concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
+import { concurrently } from '../../runner/bundled-cli.js';
 
 const BANKS = { north: 'north:7400', south: 'south:7400', east: 'east:7400', west: '[::1]:7400' };
 

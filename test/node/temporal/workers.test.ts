@@ -12,10 +12,11 @@ import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { runEpoch, runWorker } from '../../../src/node/temporal/index.js';
 import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { verifyPartitions } from '../../../src/verify.js';
-import { build, concurrently, ROOT } from '../../cli/built.js';
+import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort } from '../../ports.js';
+import { BUNDLED_CLI, concurrently } from '../../runner/bundled-cli.js';
 
 const { TEMPORAL_BIN } = process.env;
 const BANKS = ['north', 'south', 'east', 'west'];
@@ -69,10 +70,9 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
   }
 
   function startWorkerCommand(bank: string): ChildProcess {
-    const main = join(ROOT, 'dist/cli/main.js');
     const child = start(
       process.execPath,
-      main,
+      BUNDLED_CLI,
       'partitions',
       'worker',
       '--folder',

@@ -11,6 +11,7 @@ import { inspectNode } from '../../../../src/node/jobs/inspect.js';
 import { build, ROOT } from '../../../cli/built.js';
 import { founded, KEYS, until, World } from '../../../node/service/world.js';
 import { reservePort } from '../../../ports.js';
+import { BUNDLED_CLI } from '../../../runner/bundled-cli.js';
 import { transportConformance } from '../conformance/conformance.js';
 import { NATS_SERVER, startNatsServer } from './nats-server.js';
 
@@ -115,8 +116,7 @@ describe('over a real NATS server', () => {
       nats: { servers: [`nats://127.0.0.1:${port}`] },
       epochs: { cron: '*/2 * * * * *', gatherMs: 120_000 },
     });
-    const node = (...args: string[]) =>
-      start(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...args], folder.path);
+    const node = (...args: string[]) => start(process.execPath, [BUNDLED_CLI, 'node', ...args], folder.path);
     const own = (bank: string) => ['--bank', bank, '--data', 'accounts.csv', '--kdf-cost', '10'];
     for (const setup of BANKS.map((bank) => node('init', 'consortium.json', ...own(bank))))
       expect((await setup.closed)[0], setup.stderr).toBe(0);
@@ -170,7 +170,7 @@ describe('over a real NATS server', () => {
     world.request('a');
     await world.sealed('a', 0);
     const node = (words: string) =>
-      start(process.execPath, [join(ROOT, 'dist/cli/main.js'), 'node', ...words.split(' ')], world.path);
+      start(process.execPath, [BUNDLED_CLI, 'node', ...words.split(' ')], world.path);
     const joining = node('join --bank e --data a/data.csv --kdf-cost 10 --password-file password');
     const fingerprint = await until(() => /fingerprint of e: (\w+)/.exec(joining.stderr)?.[1]);
     const adding = node(`add-bank e --config a/node.json --epoch 1 --fingerprint ${fingerprint}`);

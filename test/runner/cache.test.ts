@@ -1,0 +1,34 @@
+import { readdirSync } from 'node:fs';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { edwardsKeyFault } from '../../src/crypto/keys/public-key.js';
+import { oncePerProcess, oncePerRun } from './cache.js';
+
+it('computes once for equal arguments, and never confuses different ones', () => {
+  const point = { X: 1n, Y: 2n, Z: 3n };
+  const values = [16n, '10', Uint8Array.of(16), [16n], [], [undefined], 'undefined', point, [1n, 2n, 3n]];
+  let calls = 0;
+  const cached = oncePerProcess((_: unknown) => calls++);
+  for (const round of [values, structuredClone(values)])
+    expect(round.map((value) => cached(value))).toEqual([...values.keys()]);
+  expect(cached([{}])).not.toBe(cached([{}]));
+});
+
+it('shares results through files, and gives each caller bytes of its own', () => {
+  oncePerRun('shared', () => Uint8Array.of(7))().fill(0);
+  const elsewhere = oncePerRun('shared', () => Uint8Array.of(8));
+  elsewhere().fill(0);
+  expect(elsewhere()).toStrictEqual(Uint8Array.of(7));
+});
+
+it('computes every time if the cache is turned off', () => {
+  vi.stubEnv('CONCORDAT_TEST_CACHE', '');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  let calls = 0;
+  const cached = oncePerRun('off', () => calls++);
+  expect([cached(), cached()]).toEqual([0, 1]);
+});
+
+it('is applied to the sources', () => {
+  expect(edwardsKeyFault(new Uint8Array(32))).toBe('small-order');
+  expect(readdirSync(process.env.CONCORDAT_TEST_RUN!).join()).toContain('edwardsKeyFault-');
+});

@@ -1,0 +1,71 @@
+// Caches the results of pure functions. The function itself computes every result at least once in a run, and a call that throws
+// is never cached.
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { threadId } from 'node:worker_threads';
+
+type PureFunction = (...args: never[]) => unknown;
+
+/** The number of results of one function at which a process forgets them. */
+const MAX_RESULTS = 20_000;
+
+/** Whether the current test file uses the cache. */
+export const isCaching = (): boolean => Boolean(process.env.CONCORDAT_TEST_CACHE);
+
+/** Returns an unambiguous text for bytes, a string, an integer, a curve point or a list of these, and null for anything else. */
+function textOf(value: unknown): string | null {
+  if (value instanceof Uint8Array) return `<${Buffer.from(value).toString('hex')}>`;
+  if (typeof value === 'bigint') return value.toString(16);
+  if (typeof value === 'string') return JSON.stringify(value);
+  if (value === undefined) return 'undefined';
+  if (Array.isArray(value)) {
+    const items = Array.from(value, textOf);
+    return items.includes(null) ? null : `[${items}]`;
+  }
+  if (typeof value !== 'object' || value === null || !('X' in value && 'Y' in value && 'Z' in value))
+    return null;
+  const coordinates = textOf([value.X, value.Y, value.Z]);
+  return coordinates && `point${coordinates}`;
+}
+
+/** Wraps a function so that `resultOf` answers each call whose arguments have a digest. */
+function intercept<F extends PureFunction>(
+  pure: F,
+  resultOf: (digest: string, compute: () => unknown) => unknown,
+): F {
+  return new Proxy(pure, {
+    apply(target, self, args) {
+      const compute = (): unknown => Reflect.apply(target, self, args);
+      const text = isCaching() ? textOf(args) : null;
+      return text === null ? compute() : resultOf(createHash('sha256').update(text).digest('hex'), compute);
+    },
+  });
+}
+
+/** Caches a function in this process. Its results must be bytes, which are copied, or immutable. */
+export function oncePerProcess<F extends PureFunction>(pure: F): F {
+  const results = new Map<string, unknown>();
+  return intercept(pure, (digest, compute) => {
+    if (results.size >= MAX_RESULTS) results.clear();
+    if (!results.has(digest)) results.set(digest, compute());
+    const result = results.get(digest);
+    return result instanceof Uint8Array ? Uint8Array.from(result) : result;
+  });
+}
+
+/** Like {@link oncePerProcess}, and shares the results with all processes of the run. They must be plain data. */
+export function oncePerRun<F extends PureFunction>(name: string, pure: F): F {
+  const shared = intercept(pure, (digest, compute) => {
+    const file = join(process.env.CONCORDAT_TEST_CACHE!, `${name}-${digest}`);
+    if (existsSync(file)) return deserialize(readFileSync(file));
+    const result = compute();
+    // Tests kill processes at any moment, so a result appears whole or not at all.
+    const partial = `${file}-${process.pid}-${threadId}`;
+    writeFileSync(partial, serialize(result));
+    renameSync(partial, file);
+    return result;
+  });
+  return oncePerProcess(shared);
+}

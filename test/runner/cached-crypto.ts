@@ -1,0 +1,42 @@
+// Puts the slow pure functions of src/crypto behind cache.ts. All banks of a test check the same keys and commitments, and every
+// command derives its keys and checks its manifest again. Code is appended to the modules, because a mock would reach neither
+// the calls inside a module nor a child process.
+import { join } from 'node:path';
+
+const perRun = (name: string): string => `${name} = testCache.oncePerRun('${name}', ${name});`;
+const perProcess = (name: string): string => `${name} = testCache.oncePerProcess(${name});`;
+
+/** The statements that are appended to each module of src/crypto. */
+const APPENDED: Readonly<Record<string, readonly string[]>> = {
+  'bls/core': [
+    perRun('coreSign'),
+    perRun('coreVerify'),
+    perRun('publicKeyOf'),
+    perProcess('decodePublicKey'),
+  ],
+  // After a failed batch the proofs are checked one by one, and those checks are cached.
+  'bls/possession': [
+    'const checkBatch = provenInBatch;',
+    'provenInBatch = (...args) => (testCache.isCaching() ? null : checkBatch(...args));',
+  ],
+  'groups/babyjubjub': [perProcess('decodePoint'), perProcess('linearCombination')],
+  'hashes/vrf': [perRun('ell2.prove'), perRun('ell2.verify')],
+  'keys/identity': [perRun('identity.publicKey')],
+  // Each caller gets secrets of its own, because it may erase them.
+  'keys/keys': [
+    'const derive = deriveSecrets;',
+    'const toPlain = (secrets) => Object.fromEntries(PURPOSES.map((purpose) => [purpose, secrets[purpose]]));',
+    "const deriveOnce = testCache.oncePerRun('deriveSecrets', (...args) => toPlain(derive(...args)));",
+    'deriveSecrets = (...args) => (testCache.isCaching() ? new BankSecrets(deriveOnce(...args)) : derive(...args));',
+  ],
+  'keys/public-key': [perRun('edwardsKeyFault')],
+};
+
+/** Returns the code of a module of src/ or dist/ with its functions cached, or null if it has none to cache. */
+export function withCachedCrypto(code: string, path: string): string | null {
+  const name = /\/(?:src|dist)\/crypto\/([\w/-]+)\.[jt]s$/.exec(path.replaceAll('\\', '/'))?.[1];
+  const statements = name && APPENDED[name];
+  if (!statements) return null;
+  const cache = JSON.stringify(join(import.meta.dirname, 'cache.ts'));
+  return [code, `import * as testCache from ${cache};`, ...statements].join('\n');
+}
