@@ -55,7 +55,10 @@ export default defineConfig({
     globalSetup: ['test/runner/global-setup.ts'],
     setupFiles: ['test/runner/setup.ts', 'test/seeded.ts'],
     pool: 'forks',
-    maxWorkers: 2,
+    // Tests of real nodes often wait for a timer, and a third worker keeps two cores busy meanwhile.
+    maxWorkers: process.env.npm_lifecycle_event === 'test:slow' ? 3 : 2,
+    // Built files need no transformation.
+    server: { deps: { external: [/\/dist\/cli\//] } },
     // Simulations allocate many short-lived objects, which a larger young generation collects less often.
     execArgv: [
       '--min-semi-space-size=64',
