@@ -14,20 +14,23 @@ const folder = new Folder();
 beforeAll(() => build());
 afterAll(() => folder.remove());
 
-const asModule = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+/** Makes each thread list its scripts when it ends. A debugger that attaches is told of them all, and costs nothing before. */
+const LIST_SCRIPTS = `process.on('exit', () => {
+  const urls = [];
+  const session = new (require('node:inspector').Session)();
+  session.connect();
+  session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url + '\\n'));
+  session.post('Debugger.enable');
+  session.disconnect();
+  require('node:fs').appendFileSync('loaded.txt', urls.join(''));
+});`;
 
 /** Runs the built command line, and returns the files of `dist` that any of its threads loaded. */
 function loadedBy(...args: string[]): string[] {
   const list = folder.write('loaded.txt', '');
-  const hooks = `import { appendFileSync } from 'node:fs';
-    export function load(url, context, next) {
-      appendFileSync(${JSON.stringify(list)}, url + '\\n');
-      return next(url, context);
-    }`;
-  const register = `import { register } from 'node:module'; register(${JSON.stringify(asModule(hooks))});`;
   const { status, stderr } = spawnSync(
     process.execPath,
-    ['--import', asModule(register), join(ROOT, 'dist/cli/main.js'), ...args],
+    ['--require', folder.write('list.cjs', LIST_SCRIPTS), join(ROOT, 'dist/cli/main.js'), ...args],
     { cwd: folder.path, encoding: 'utf8' },
   );
   expect(status, stderr).toBe(0);

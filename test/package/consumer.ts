@@ -53,8 +53,11 @@ export interface Complaint {
 /** Returns the compiler's errors in these files and everything that they import. */
 export function typeErrors(project: Installed, files: readonly string[], { options }: Consumer): Complaint[] {
   const typeRoots = [`${project.directory}/node_modules/@types`];
+  const host = ts.createCompilerHost(options);
+  // Like `tsc`, parse only the comments that can cause an error.
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseForTypeErrors;
   // The compiler's own library is read, and not checked itself.
-  const program = ts.createProgram(files, { ...options, typeRoots, skipDefaultLibCheck: true });
+  const program = ts.createProgram(files, { ...options, typeRoots, skipDefaultLibCheck: true }, host);
   return ts.getPreEmitDiagnostics(program).map(({ file, start, messageText }) => ({
     file: file?.fileName ?? '',
     line: file && start !== undefined ? file.getLineAndCharacterOfPosition(start).line + 1 : 0,

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { build, ROOT, spawned } from '../cli/built.js';
+import { build, concordat, ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { blocksOf, textOf } from './documents.js';
 
@@ -22,8 +22,11 @@ function expand(word: string): string[] {
     .map((name) => join(directory, name));
 }
 
-function outputOf(command: string): string {
-  const { code, stdout, stderr } = spawned(folder.path, ...command.split(' ').slice(2).flatMap(expand));
+async function outputOf(command: string): Promise<string> {
+  const { code, stdout, stderr } = await concordat(
+    folder.path,
+    ...command.split(' ').slice(2).flatMap(expand),
+  );
   expect(code, `${command}\n${stderr}`).toBe(0);
   return stdout.replaceAll(/[\s(]+/g, ' ');
 }
@@ -48,8 +51,9 @@ it('finds the sections that have figures', () => {
 it.each(sections)(
   'the commands print the figures of $name',
   { timeout: 300_000 },
-  ({ figures, commands }) => {
-    const output = commands.map(outputOf).join(' ');
+  async ({ figures, commands }) => {
+    let output = '';
+    for (const command of commands) output += ` ${await outputOf(command)}`;
     expect(figures.filter((figure) => !output.includes(` ${figure}`))).toEqual([]);
   },
 );

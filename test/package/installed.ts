@@ -4,6 +4,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -47,6 +48,42 @@ const BESIDE = ['node_modules/@types/node', 'node_modules/undici-types'];
 /** The packages that a bank's node needs where Node.js has no SQLite. */
 const SQLITE = ['node_modules/@photostructure/sqlite'];
 
+/** The report of `npm pack`, with the path of the archive. */
+interface Packed {
+  readonly tarball: string;
+  readonly unpackedSize: number;
+  readonly files: readonly { readonly path: string }[];
+}
+
+/** Packs the package under a folder, unless another test file has done so. */
+function packOnce(parent: string): Packed {
+  const report = join(parent, 'packed.json');
+  if (!existsSync(report)) {
+    build({ types: true });
+    // Two test files may pack at the same time, so each has a folder of its own and publishes its report last.
+    const folder = mkdtempSync(join(parent, 'packed-'));
+    const flags = [
+      '--json',
+      '--ignore-scripts',
+      '--offline',
+      '--loglevel',
+      'error',
+      '--pack-destination',
+      folder,
+    ];
+    const output = execFileSync('npm', ['pack', ...flags], {
+      cwd: ROOT,
+      encoding: 'utf8',
+      maxBuffer: 1 << 26,
+    });
+    const [packed] = JSON.parse(output);
+    const draft = join(folder, 'packed.json');
+    writeFileSync(draft, JSON.stringify({ ...packed, tarball: join(folder, packed.filename) }));
+    renameSync(draft, report);
+  }
+  return JSON.parse(readFileSync(report, 'utf8'));
+}
+
 /** A project in which the packed package is installed, and of the others only what the package declares. */
 export class Installed {
   readonly directory = mkdtempSync(join(tmpdir(), 'concordat-installed-'));
@@ -54,33 +91,15 @@ export class Installed {
   readonly files: readonly string[];
   /** The unpacked size in bytes. */
   readonly unpackedSize: number;
-  readonly tarball: string;
 
   constructor() {
-    build({ types: true });
-    const packed = execFileSync(
-      'npm',
-      [
-        'pack',
-        '--json',
-        '--ignore-scripts',
-        '--offline',
-        '--loglevel',
-        'error',
-        '--pack-destination',
-        this.directory,
-      ],
-      { cwd: ROOT, encoding: 'utf8', maxBuffer: 1 << 26 },
-    );
-    const [{ filename, files, unpackedSize }] = JSON.parse(packed) as [
-      { filename: string; unpackedSize: number; files: readonly { readonly path: string }[] },
-    ];
+    // The browser tests have no folder of the run.
+    const { tarball, files, unpackedSize } = packOnce(process.env.CONCORDAT_TEST_RUN ?? this.directory);
     this.unpackedSize = unpackedSize;
     this.files = files.map(({ path }) => path);
-    this.tarball = join(this.directory, filename);
     const modules = join(this.directory, 'node_modules');
     mkdirSync(join(modules, 'concordat'), { recursive: true });
-    execFileSync('tar', ['-xzf', this.tarball, '--strip-components=1', '-C', join(modules, 'concordat')]);
+    execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', join(modules, 'concordat')]);
     this.link([...runtimePackages().keys(), ...BESIDE, ...SQLITE]);
     this.write('package.json', '{ "type": "module", "private": true }');
   }

@@ -140,6 +140,9 @@ describe('in a strict project of somebody else, declarations of packages checked
   );
 });
 
+/** The strict project on Node.js, without the check of the declaration files, which the test above makes with the same options. */
+const OWN_FILES_ONLY = { options: { ...CONSUMERS.nodenext!.options, skipLibCheck: true }, onNode: true };
+
 it('lets a project import the types of explanations, changes and loggers, typed by its schema', () => {
   const program = `
     import { defineSchema, type Explanation, type ReconcileResult } from 'concordat';
@@ -163,15 +166,14 @@ it('lets a project import the types of explanations, changes and loggers, typed 
     // @ts-expect-error: a logger needs all four levels.
     const partial: Logger = { info() {} };
   `;
-  expect(typeErrors(project, [project.write('named-types.ts', program)], CONSUMERS.nodenext!)).toEqual([]);
+  expect(typeErrors(project, [project.write('named-types.ts', program)], OWN_FILES_ONLY)).toEqual([]);
 });
 
 it('passes the tests of row types with the packed declarations', () => {
   const tests = textOf('test/data/schema/row-types.test-d.ts')
     .replace('../../../src/index.js', 'concordat')
     .replace("'vitest'", JSON.stringify(join(ROOT, 'node_modules/expect-type/dist/index.js')));
-  const consumer = Object.values(CONSUMERS).find(({ onNode }) => onNode)!;
-  expect(typeErrors(project, [project.write('row-types.ts', tests)], consumer)).toEqual([]);
+  expect(typeErrors(project, [project.write('row-types.ts', tests)], OWN_FILES_ONLY)).toEqual([]);
 });
 
 it('type-checks at every entry point in a project that asks for no declarations of Node, also in CommonJS', () => {
