@@ -119,7 +119,7 @@ function expectSameKind(current: BankSecrets, next: BankSecrets): void {
   if (current.hasTokenKey === next.hasTokenKey) return;
   usageError(
     current.hasTokenKey
-      ? 'only the current keys are in a token, so the node could not open the new ones: put them there with `concordat token enrol`'
+      ? 'only the current keys are in a token, so the node could not open the new ones: put them there with `concordat token enrol`; or, to leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile'
       : 'only the new keys are in a token, so the node could not open them: first put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile',
   );
 }

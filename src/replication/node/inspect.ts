@@ -1,3 +1,4 @@
+import { isTable } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
 import type { SideJob } from '../../node/service/consortium-rules.js';
 import {
@@ -7,6 +8,8 @@ import {
   isUsable,
 } from '../../node/service/inspection.js';
 import type { Job, JobContext } from '../../node/service/job.js';
+import { configurationAt } from '../../node/service/reconfiguration.js';
+import type { StateMachine } from '../core/operations/state-machine.js';
 import { ReplicationJob } from './job.js';
 import {
   expectReplicaNotTruncated,
@@ -15,6 +18,9 @@ import {
   markReplicaNew,
   replicaFile,
 } from './node-replication.js';
+
+/** The state machine of a log that orders only the banks' consents to a new manifest. */
+const NO_OPERATIONS: StateMachine = { kinds: {}, execute: () => undefined };
 
 /** The setup of the log and the decisions. */
 export const REPLICATION: SideJob = {
@@ -30,12 +36,20 @@ export const REPLICATION: SideJob = {
 };
 
 /** Checks the `replication` section, and returns the function that creates the job. */
-async function inspectReplication({ checked, options }: Inspection): Promise<(context: JobContext) => Job> {
-  const file = checked.valid.replication?.machine;
-  if (!file) return (context) => new ReplicationJob(context, undefined);
+async function inspectReplication({
+  checked,
+  consortium,
+  options,
+}: Inspection): Promise<(context: JobContext) => Job> {
+  const { replication } = checked.valid;
+  const file = replication?.machine;
+  // Without a table, the manifest changes through the log, so a consortium that only takes decisions runs one too.
+  const first = replication && consortium && configurationAt(consortium, replication.firstEpoch ?? 0);
+  const needsLog = first && !isTable(first.manifest.schema);
+  if (!file && !needsLog) return (context) => new ReplicationJob(context, undefined);
   await checked.check('replication', loadSqlite);
   await checkReplica(checked, options);
-  const machine = await checked.check('replication.machine', () => loadMachine(file));
+  const machine = file ? await checked.check('replication.machine', () => loadMachine(file)) : NO_OPERATIONS;
   return (context) => new ReplicationJob(context, machine);
 }
 

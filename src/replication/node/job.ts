@@ -97,7 +97,7 @@ export class ReplicationJob implements Job {
     const { successors } = this.context.setup.config;
     if (!this.machine && existsSync(join(successors, `${this.#consortium.chain.epoch + 1}.manifest.json`)))
       usageError(
-        'a consortium without a table changes its manifest through the log: set replication.machine at every bank',
+        `without a table, the manifest changes through the log: at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
       );
     await this.#running?.reconfiguration?.propose(read);
   }

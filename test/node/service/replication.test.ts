@@ -283,16 +283,26 @@ describe('a node with replication', () => {
     expect(verifyDecision(MANIFEST, (await apis.d!.request(path)).body).outcome).toBe('approved');
   });
 
-  it('without a table refuses data, serves its page, and says that only the log can change the manifest', async () => {
+  it('without a table refuses data, serves its page, and changes its manifest although it has only decisions', async () => {
     await world.configure({ replication: {} });
     const manifest = manifestDocument(founded(KEYS, NO_TABLE));
     world.write('a/manifest.json', manifest);
     expect(await problems()).toEqual(only(/^data: .*no table/));
-    world.alter('a/node.json', { data: undefined });
-    await world.start(['a'], { log: 'new' });
+    for (const bank of BANKS) {
+      world.write(`${bank}/manifest.json`, manifest);
+      world.alter(`${bank}/node.json`, { data: undefined });
+    }
+    await world.start(BANKS, { log: 'new' });
     expect((await world.apis.a!.request('/view')).status).toBe(200);
-    world.write('a/successors/1.manifest.json', manifest);
-    await until(() => world.lines.some(({ reason }) => /set replication.machine/.test(String(reason))));
+    await world.apis.b!.post('/decisions', FEE);
+    const successor = founded(KEYS.slice(1), NO_TABLE);
+    const from = world.lines.length;
+    for (const bank of 'bcd') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
+    await world.said('bcd', 'in service', from);
+    await world.apis.c!.post('/decisions', FEE);
+    const document = () => world.apis.d!.request(`/decisions/${encodeURIComponent(FEE.id)}/document`);
+    await until(async () => (await document()).status === 200);
+    expect(verifyDecision(successor, (await document()).body).outcome).toBe('approved');
   });
 
   it('keeps the documents of an earlier manifest, and does not reuse their ids', async () => {
