@@ -20,6 +20,14 @@ export interface NodeStatus {
    * stopping, or has lost its log, for example.
    */
   readonly notReadyReason?: string | null;
+  /** The manifest before the one in force, and the epoch in which it was replaced. */
+  readonly predecessor?: { readonly manifest: Manifest; readonly replacedAt: number } | undefined;
+  /** The way in which the node reaches the other banks, in a few words. */
+  readonly transport?: string;
+  /** Whether a hardware token holds the bank's identity key. */
+  readonly hasToken?: boolean;
+  /** Whether the node was started with `--log lost`. */
+  readonly isStoreLost?: boolean;
   /** The next time at which the schedule requests an epoch. */
   readonly nextAt?: Date | null;
 }

@@ -107,6 +107,8 @@ export interface PageContent {
 /** A job's part of the operator's server. */
 export interface Panel {
   readonly routes: readonly HttpRoute[];
+  /** Renders the sections of the page that follow those of the main job. */
+  sections?(): Promise<readonly Section[]>;
   /** Adds the job's metrics to a scrape. */
   measure(metrics: Scrape, results: ResultReader): void | Promise<void>;
 }

@@ -97,7 +97,7 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
     body: shell.body,
   });
   const view: HttpHandler = async ({ query }) =>
-    json(200, await operatorView(monitor, main, results, query, ledger));
+    json(200, await operatorView(monitor, panels, results, query, ledger));
   const requestEpoch: HttpHandler = () => {
     const asked = options.requestEpoch();
     return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);

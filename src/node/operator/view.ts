@@ -3,7 +3,7 @@
  * second.
  */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type Html, html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { toleranceInWords } from '../../report/text/bank-words.js';
@@ -13,8 +13,8 @@ import { systemReason } from '../../system/errors.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerSection } from './breaks-panel.js';
 import { badge, remark, table, time } from './components.js';
-import type { Monitor } from './monitor.js';
-import type { MainPanel } from './panel.js';
+import type { Monitor, NodeStatus } from './monitor.js';
+import type { Panels } from './panel.js';
 import type { ResultReader } from './result-reader.js';
 
 /** A snapshot of the operator page. */
@@ -46,7 +46,7 @@ const section = ({ id, title, content }: Section): Html =>
  */
 export async function operatorView(
   monitor: Monitor,
-  panel: MainPanel,
+  panels: Panels,
   results: ResultReader,
   query: URLSearchParams,
   ledger?: Ledger,
@@ -64,13 +64,16 @@ export async function operatorView(
   const ledgerSections = ledger
     ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }]
     : [];
-  const content = await panel.render({ results, all, first, ledgerSections }, query);
+  const content = await panels[0].render({ results, all, first, ledgerSections }, query);
+  const otherSections = await Promise.all(panels.map((panel) => panel.sections?.() ?? []));
 
   const { bank, notReadyReasons } = monitor;
   const status = monitor.status();
   const { manifest, linked } = status;
   const sections = [
     ...content.sections,
+    ...otherSections.flat(),
+    { id: 'node', title: 'This node', content: nodeSection(status) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
@@ -127,6 +130,32 @@ export function peersSection(
     .map(([reason, count]) => `${reason} ${grouped(count)}`)
     .join(', ');
   return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
+}
+
+/** Renders the settings and the history that all jobs share. */
+function nodeSection(status: NodeStatus): Html {
+  const cells = [
+    status.transport ?? '',
+    status.hasToken ? 'in a hardware token' : 'in a keystore file',
+    describeManifest(status),
+    status.isStoreLost
+      ? badge('odd', 'lost or restored before this start')
+      : 'no loss declared at this start',
+  ];
+  return table('This node’s setup', ['Transport', 'Keys', 'Manifest', 'Store'], [{ cells }]);
+}
+
+/** Says since when the manifest is in force, and how its banks differ from those of the one before. */
+function describeManifest({ manifest, predecessor }: NodeStatus): string {
+  if (!predecessor) return 'the first';
+  const before = predecessor.manifest;
+  const changes = before.banks.filter(({ id }) => manifest.indexOf(id) < 0).map(({ id }) => `${id} left`);
+  for (const { id, identity } of manifest.banks) {
+    const former = before.banks[before.indexOf(id)];
+    if (!former) changes.push(`${id} joined`);
+    else if (!equalBytes(former.identity, identity)) changes.push(`${id} has new keys`);
+  }
+  return `in force since epoch ${predecessor.replacedAt}: ${changes.join(', ') || 'the same banks'}`;
 }
 
 const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };

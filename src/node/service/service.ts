@@ -78,6 +78,7 @@ export class NodeService {
   #opened: ConsortiumConfiguration | null = null;
   /** The links, while all jobs are open. */
   #links: SessionLinks | null = null;
+  #hasToken = false;
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
@@ -229,6 +230,7 @@ export class NodeService {
     this.setup.keyring.onTokenFailure = service.fail;
     this.#opened = consortium;
     const secrets = await this.setup.keyring.secretsOf(consortium);
+    this.#hasToken = secrets.hasTokenKey;
     const bankLog = await this.#expectedLogState();
     const links = this.#createLinks(secrets);
     try {
@@ -425,8 +427,14 @@ export class NodeService {
     this.#isWoken = false;
   }
 
+  #describeTransport(): string {
+    const { nats, listen } = this.#config;
+    if (this.setup.transport) return 'the program’s own';
+    return nats ? `NATS at ${nats.servers.join(', ')}` : `TLS on ${listen}`;
+  }
+
   #status(): NodeStatus {
-    const { manifest, chain } = this.#opened ?? this.#consortium;
+    const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
     const [failedWork] = this.#retryAt.keys();
     const linkProblem =
@@ -439,6 +447,10 @@ export class NodeService {
       linked: this.#links?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
       failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
+      predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
+      transport: this.#describeTransport(),
+      hasToken: this.#hasToken,
+      isStoreLost: this.options.log === 'lost',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
     };
   }

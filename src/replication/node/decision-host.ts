@@ -118,7 +118,10 @@ export const MAX_QUESTIONS = 64;
 export const ROTATION_MS = 5000;
 /** The most undecided questions whose votes are resent in one interval. */
 const ROTATED_VOTES = 8;
-/** The id of the rotation's timer. The other timers are named by a digest. */
+/** The delay of {@link DecisionHost.resend}, which limits how often a peer can cause it by reconnecting. */
+const RESEND_MS = 500;
+/** The ids of the host's own timers. The others are named by a digest. */
+const RESEND_TIMER = 'resend';
 const ROTATION_TIMER = 'rotation';
 
 const messageCodec = struct({
@@ -178,6 +181,7 @@ export class DecisionHost {
     reject(error: unknown): void;
   }>();
   #isLost = false;
+  #isResendDue = false;
   #rotations = 0;
   #closing: Promise<void> | null = null;
 
@@ -247,6 +251,18 @@ export class DecisionHost {
       if (!question.decision.result.certificate)
         this.#host.add({ type: 'request', run: () => [this.#step(question, { type: 'resume' })] });
     this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
+  }
+
+  /** Whether the log replaces one that was lost. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** Resends votes soon, because a peer may have missed them. Calls before then have no further effect. */
+  resend(): void {
+    if (this.#isResendDue) return;
+    this.#isResendDue = true;
+    this.#host.setTimer(RESEND_TIMER, RESEND_MS);
   }
 
   /** @internal The size of the log in bytes. */
@@ -385,6 +401,7 @@ export class DecisionHost {
   #handle(input: Input): Step[] {
     if (input.type === 'request') return input.run();
     if (input.type === 'message') return [this.#receive(input)];
+    if (input.id === RESEND_TIMER) return this.#resendNewest();
     if (input.id === ROTATION_TIMER) return this.#rotate();
     const question = this.#questions.get(input.id);
     return question ? [this.#step(question, { type: 'timer', id: question.terms.id })] : [];
@@ -410,6 +427,15 @@ export class DecisionHost {
     if (charged.length >= MAX_QUESTIONS) this.#questions.delete(charged[0]!.key);
     question.sender = from;
     this.#questions.set(question.key, question);
+  }
+
+  /** Resends the votes on the newest undecided questions. It leaves their timers alone, so that they still time out. */
+  #resendNewest(): Step[] {
+    this.#isResendDue = false;
+    return [...this.#questions.values()]
+      .filter(({ sender, decision }) => sender === null && !decision.result.certificate)
+      .slice(-ROTATED_VOTES)
+      .map((question) => ({ ...this.#step(question, { type: 'resume' }), timers: [] }));
   }
 
   /** Resends one certificate, and the votes on a few questions whose own timers no longer do. */

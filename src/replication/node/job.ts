@@ -14,12 +14,14 @@ import { expectLogCanFollow, expectNewManifest } from './log-reconfiguration.js'
 import { NodeReplication, replicaFile } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
 import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
+import { replicationSections } from './sections.js';
 
 /** The log and the decisions of a node. If the node has neither, the job only tells callers so. */
 export class ReplicationJob implements Job {
   readonly name = 'replication';
   readonly panel: Panel = {
     routes: replicationRoutes(() => this.access),
+    sections: () => replicationSections(this.access),
     measure: (metrics) => metrics.addText(this.replica?.metrics() ?? ''),
   };
   /** Called when the replica's state may have changed. */
@@ -86,6 +88,10 @@ export class ReplicationJob implements Job {
       transports: shareTransport(transport),
       onStateChanged: () => this.onStateChanged(),
     });
+  }
+
+  resend(): void {
+    this.#running?.decisions.resend();
   }
 
   expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {

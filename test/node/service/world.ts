@@ -122,8 +122,8 @@ export class World extends Folder {
   /** Creates the folder of a bank that a successor adds, and gives the founders its address. */
   async configureNewBank(keys: ReturnType<typeof newKeys>): Promise<void> {
     const bank = keys.published.id;
-    const [listen] = await freeAddresses(1);
     const config = this.json('a/node.json');
+    const [listen] = config.listen ? await freeAddresses(1) : [];
     const peers = { ...(config.peers as unknown as object), [bank]: listen };
     for (const name of ['state', 'successors'])
       mkdirSync(this.at(`${bank}/${name}`), { recursive: true, mode: 0o700 });
@@ -180,7 +180,7 @@ export class World extends Folder {
   async pageOf(bank: string): Promise<string> {
     const { monitor, panels } = this.nodes.get(bank)!.service;
     const results = new ResultReader(this.at(`${bank}/results`));
-    return (await operatorView(monitor, panels[0], results, new URLSearchParams())).markup;
+    return (await operatorView(monitor, panels, results, new URLSearchParams())).markup;
   }
 
   request(banks: Iterable<string>): void {

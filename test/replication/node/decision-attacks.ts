@@ -165,6 +165,15 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
     same(await banks.outcome(2), 'approved', 'termination: earlier votes are not resent');
   },
 
+  async 'a peer that reconnects gets the open votes soon, and only once'(banks) {
+    await banks.vote([0]);
+    await banks.open(1);
+    const before = banks.sent[0]!;
+    for (let i = 0; i < 10; i++) banks.hosts[0]!.resend();
+    await banks.pass(1000);
+    same([await banks.outcome(1), banks.sent[0]! - before], ['pending', manifest.size - 1]);
+  },
+
   async 'a vote without an attempt joins the one that f + 1 banks have reached'(banks) {
     await banks.vote([0, 1], { ...APPROVE, choice: 'reject' });
     await banks.vote([2]);
