@@ -32,6 +32,7 @@ const ALONE = [
   ...REPLACING,
   'test/host/storage/file-system.test.ts',
   'test/host/pkcs11/*.test.ts',
+  'test/node/features.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',

@@ -101,6 +101,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/model/consensus.test.ts',
   'test/model/removals.test.ts',
   'test/host/key-derivation.test.ts',
+  'test/node/features.test.ts',
   'test/node/killed.test.ts',
   'test/node/setup/partitions.test.ts',
   'test/node/temporal/workers.test.ts',
