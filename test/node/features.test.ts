@@ -55,12 +55,12 @@ class Story extends World {
     this.banks.delete(bank);
   }
 
-  /** Lets the running banks among `keys` switch to a manifest of those keys. */
+  /** Lets the running banks consent to a manifest of `keys`, and waits until those that stay have switched. */
   async changeManifest(): Promise<void> {
     this.manifest = founded([...this.keys.values()], undefined, DELTA_MS);
     const staying = [...this.banks.keys()].filter((bank) => this.keys.has(bank));
     const from = this.lines.length;
-    for (const bank of staying)
+    for (const bank of this.banks.keys())
       this.write(`${bank}/successors/${this.epoch}.manifest.json`, manifestDocument(this.manifest));
     await this.said(staying, 'in service', from);
   }

@@ -88,6 +88,8 @@ export class ReplicationJob implements Job {
       transports: shareTransport(transport),
       onStateChanged: () => this.onStateChanged(),
     });
+    // Links may have come up meanwhile, to peers whose decisions were not open yet.
+    this.resend();
   }
 
   resend(): void {
