@@ -20,6 +20,7 @@ export default {
     'tools/**/main.ts',
     // tools/docs loads the built form of this file.
     'src/cli/program.ts',
+    'tools/docs/check-features.ts',
     'tools/api/{names,update}.ts',
     'tools/measurements/*.ts',
     'tools/playground/page/markup.ts',

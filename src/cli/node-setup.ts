@@ -284,7 +284,7 @@ function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSch
   if (!kindOf(whole).takesPartitions) usageError(`${file}: "partitions" needs a schema without "matching"`);
   if (terms.replication)
     usageError(
-      `${file}: "partitions" excludes "replication", because each partition would have a log of its own`,
+      `${file}: "partitions" excludes "replication", because each partition would have a log of its own: create a second consortium without a schema for it`,
     );
   const schemas = Array.isArray(partitions)
     ? partition(whole, partitions.length + 1, partitions)

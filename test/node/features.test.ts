@@ -43,7 +43,7 @@ class Story extends World {
     this.alter(`${bank}/node.json`, { http: { listen, tokenFile: '../token' } });
     this.#apis.set(bank, new Api(`http://${listen}`, HTTP_TOKEN));
     const logger = pino({ base: { bank } }, { write: (line) => this.lines.push(JSON.parse(line)) });
-    const records = () => [{ k: 1, v: bank === 'b' ? 'outvoted' : `epoch ${this.epoch}` }];
+    const records = () => [{ k: 1, v: bank === 'a' ? 'outvoted' : `epoch ${this.epoch}` }];
     this.banks.set(
       bank,
       await openBank({ config: this.at(`${bank}/node.json`), logger, records, writeAheadLog }),
@@ -204,7 +204,7 @@ for (const transport of ['TLS', 'NATS'])
 
     it('work in a new consortium', async () => {
       await story.expectJobsWork('a');
-      expect(await story.section('a', 'node')).toMatch(new RegExp(`${transport} .* keystore .* first`));
+      expect(await story.section('a', 'setup')).toMatch(new RegExp(`${transport} .* keystore .* first`));
     });
 
     it('work with a new member', async () => {
@@ -213,7 +213,7 @@ for (const transport of ['TLS', 'NATS'])
       await story.changeManifest();
       story.copyReconfiguration('b', 'e', story.epoch);
       await story.open('e', 'new');
-      expect(await story.section('b', 'node')).toContain(`since epoch ${story.epoch}: e joined`);
+      expect(await story.section('b', 'setup')).toContain(`since epoch ${story.epoch}: e joined`);
       await story.expectJobsWork('e');
     });
 
@@ -221,7 +221,7 @@ for (const transport of ['TLS', 'NATS'])
       story.keys.delete('a');
       await story.changeManifest();
       await story.close('a');
-      expect(await story.section('b', 'node')).toContain('a left');
+      expect(await story.section('b', 'setup')).toContain('a left');
       await story.expectJobsWork('e');
     });
 
@@ -234,7 +234,7 @@ for (const transport of ['TLS', 'NATS'])
       story.keys.set('b', newKeys('b'));
       story.secret(`b/successors/${story.epoch}.keystore.json`, story.keys.get('b')!.keystore);
       await story.changeManifest();
-      expect(await story.section('c', 'node')).toContain('b has new keys');
+      expect(await story.section('c', 'setup')).toContain('b has new keys');
       await story.expectJobsWork('b');
     });
 
@@ -247,14 +247,14 @@ for (const transport of ['TLS', 'NATS'])
       story.secret('c/pin', PIN);
       story.alter('c/node.json', { keys: { keystore: 'keystore.json', pinFile: 'pin' } });
       await story.open('c');
-      expect(await story.section('c', 'node')).toContain('hardware token');
+      expect(await story.section('c', 'setup')).toContain('hardware token');
       await story.expectJobsWork('c');
     });
 
     async function recover(bank: string): Promise<void> {
       await story.open(bank, 'lost');
       await story.expectJobsWork(bank);
-      expect(await story.section(bank, 'node')).toContain('lost or restored');
+      expect(await story.section(bank, 'setup')).toContain('lost or restored');
       expect(await story.section(bank, 'decisions')).toContain('lost its votes');
     }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandsPage, descendantsOf, fullProgram, pathOf } from '../../tools/docs/commands.js';
+import { FEATURE_TESTS, unprovenTests } from '../../tools/docs/features.js';
 import { generatedPage, PAGES } from '../../tools/docs/pages.js';
 
 it.each(Object.keys(PAGES))('docs/generated/%s.md is up to date', async (name) => {
@@ -34,5 +35,28 @@ describe('the command reference', () => {
       '\\<id>.keystore.json',
     ])
       expect(page).toContain(text);
+  });
+});
+
+describe('the table of features', () => {
+  it('names tests that exist', () => {
+    for (const { file, title } of FEATURE_TESTS)
+      expect(readFileSync(file, 'utf8'), file).toContain(`('${title}'`);
+  });
+
+  it('is not proven by a run that skipped one transport, or by none', () => {
+    const skipped = FEATURE_TESTS.filter(({ suite }) => suite?.endsWith('NATS'));
+    const testResults = FEATURE_TESTS.map((test) => ({
+      name: `/project/${test.file}`,
+      assertionResults: [
+        {
+          title: test.title,
+          ancestorTitles: [test.suite ?? ''],
+          status: skipped.includes(test) ? 'skipped' : 'passed',
+        },
+      ],
+    }));
+    expect(unprovenTests([{ testResults }])).toEqual(skipped);
+    expect(unprovenTests([])).toEqual(FEATURE_TESTS);
   });
 });

@@ -1,6 +1,7 @@
 import { checksPage } from '../../test/checks/page.js';
 import { commandsPage } from './commands.js';
 import { errorsPage } from './errors.js';
+import { featuresPage } from './features.js';
 import { mutationsPage } from './mutations.js';
 import { packagesPage } from './packages.js';
 import { routingPage } from './routing.js';
@@ -10,6 +11,7 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   checks: checksPage,
   commands: commandsPage,
   errors: errorsPage,
+  features: featuresPage,
   mutations: mutationsPage,
   packages: packagesPage,
   routing: routingPage,

@@ -73,7 +73,7 @@ export async function operatorView(
   const sections = [
     ...content.sections,
     ...otherSections.flat(),
-    { id: 'node', title: 'This node', content: nodeSection(status) },
+    { id: 'setup', title: 'This node', content: nodeSection(status) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';

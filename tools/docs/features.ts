@@ -1,0 +1,97 @@
+/** The table of jobs and features. Each cell names its tests, or says why the feature does not apply. */
+
+/** A test, by its file, its title and, where titles repeat, its suite. */
+interface NamedTest {
+  readonly file: string;
+  readonly title: string;
+  readonly suite?: string;
+}
+
+type Cell = readonly NamedTest[] | string;
+
+/** The part of Vitest's JSON report that says how each test ended. */
+interface TestReport {
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly assertionResults: readonly { title: string; ancestorTitles: string[]; status: string }[];
+  }[];
+}
+
+/** Returns the cells of a step of the story, which runs all three jobs. */
+function step(title: string, transports = ['TLS', 'NATS']): [Cell, Cell, Cell] {
+  const file = 'test/node/features.test.ts';
+  const tests = transports.map((transport) => ({ file, title, suite: `all jobs over ${transport}` }));
+  return [tests, tests, tests];
+}
+
+const FEATURES: Readonly<Record<string, readonly [reconciliation: Cell, log: Cell, decisions: Cell]>> = {
+  TLS: step('work in a new consortium', ['TLS']),
+  NATS: step('work in a new consortium', ['NATS']),
+  "The operator's page": step('work in a new consortium'),
+  'A new member': step('work with a new member'),
+  'A removed member': step('work without a removed member'),
+  'A key rotation': step('work after a key rotation'),
+  'A hardware token': step('work with a bank on a token'),
+  'A restored backup': step('work after a restored backup'),
+  'A lost disk': step('work after a lost disk'),
+  'A new manifest without a table': [
+    'Does not apply: reconciliation needs a table.',
+    [
+      {
+        file: 'test/node/service/log-reconfiguration.test.ts',
+        title:
+          'replace a member through the log alone if there is no table, and bring along a bank that was away',
+      },
+    ],
+    [
+      {
+        file: 'test/node/service/replication.test.ts',
+        title:
+          'without a table refuses data, serves its page, and changes its manifest although it has only decisions',
+      },
+    ],
+  ],
+};
+
+/** All tests that the table names. */
+export const FEATURE_TESTS: readonly NamedTest[] = [
+  ...new Set(
+    Object.values(FEATURES)
+      .flat()
+      .flatMap((cell) => (typeof cell === 'string' ? [] : cell)),
+  ),
+];
+
+/** Returns the named tests that the reports do not show as passed: they failed, were skipped, or do not exist. */
+export function unprovenTests(reports: readonly TestReport[]): NamedTest[] {
+  const files = reports.flatMap(({ testResults }) => testResults);
+  const hasPassed = ({ file, title, suite }: NamedTest): boolean =>
+    files
+      .filter(({ name }) => name.endsWith(file))
+      .flatMap(({ assertionResults }) => assertionResults)
+      .filter((test) => test.title === title && (!suite || test.ancestorTitles.includes(suite)))
+      .some(({ status }) => status === 'passed');
+  return FEATURE_TESTS.filter((test) => !hasPassed(test));
+}
+
+const cellText = (cell: Cell): string =>
+  typeof cell === 'string' ? cell : `\`${cell[0]!.file}\`: ${cell[0]!.title}`;
+
+/** Returns docs/generated/features.md. */
+export function featuresPage(): string {
+  return [
+    '# Jobs and features',
+    '',
+    'Each cell names a test on real nodes. `.ci/run` fails if one of them is missing, skipped or failing.',
+    "Every step of `features.test.ts` runs over both TLS and NATS, under the `shared` profile, and checks the three jobs and each bank's page.",
+    '',
+    '| Feature | Reconciliation | Replicated log | Decisions | Matching |',
+    '|---|---|---|---|---|',
+    ...Object.entries(FEATURES).map(
+      ([feature, cells]) => `| ${[feature, ...cells.map(cellText), 'pending'].join(' | ')} |`,
+    ),
+    '',
+    'The nodes of [partitions](../guides/partitions.md) run only during an epoch. Create a consortium without a table beside them for the log and decisions.',
+    '',
+  ].join('\n');
+}
