@@ -57,7 +57,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
   });
 
   it('asks for an epoch only when that is confirmed', async () => {
-    for (let i = 0; i < 7; i++) await page.keyboard.press('Tab');
+    for (let i = 0; i < 8; i++) await page.keyboard.press('Tab');
     for (const key of ['Enter', 'Enter']) await page.keyboard.press(key);
     expect([await focused(), bank.node.asked]).toEqual(['ask', 0]);
     await page.keyboard.press('Enter');
