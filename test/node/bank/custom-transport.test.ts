@@ -59,7 +59,7 @@ it('banks without addresses or data files create a consortium, and admit a fifth
   const terms = { schema: 'schema.json', profile: 'shared', banks: FOUNDERS, epochs: { gatherMs: 120_000 } };
   folder.write('consortium.json', terms);
   const refused = command('init consortium.json --bank a');
-  expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "custom"')]);
+  expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "nats" or "custom"')]);
   folder.alter('consortium.json', { transport: 'custom' });
   await expectSuccess(FOUNDERS.map((bank) => command(`init consortium.json --bank ${bank} --kdf-cost 10`)));
   expect(Object.keys(folder.json('a/node.json'))).toEqual(['bank', 'keys', 'transport', 'epochs']);
