@@ -4,7 +4,10 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { openBaseStore, removeBaseStore } from '../../../src/host/storage/base-store.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { EpochLedger } from '../../../src/node/ledger/epoch-ledger.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
+import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
 import { readListFile } from '../../../src/node/reconciliation/stored-result.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
 import {
@@ -79,10 +82,13 @@ async function change(banks: Iterable<string>, ...successor: Parameters<typeof i
   await world.said(banks, 'in service', from);
 }
 
-/** Seals the table of an epoch, in which the row with the epoch's number changes. */
+/** Seals the table of an epoch, in which the row with the epoch's number changes. Bank b always differs in row 20. */
 function seal(epoch: number, banks: Iterable<string> = BANKS) {
   const rows = Array.from({ length: SIZE }, (_, k) => `${k},${k <= epoch ? 'new' : 'old'}\n`);
-  for (const bank of banks) world.write(`${bank}/data.csv`, `k,v\n${rows.join('')}`);
+  for (const bank of banks) {
+    const own = bank === 'b' ? rows.with(20, '20,wrong\n') : rows;
+    world.write(`${bank}/data.csv`, `k,v\n${own.join('')}`);
+  }
   return world.seal(epoch, banks);
 }
 
@@ -151,6 +157,13 @@ it(
       return isPruned;
     });
     expect(world.table('a', 5)).toBe(world.text('a/data.csv'));
+    const { setup } = await inspectNode(world.at('a/node.json'), { embedded: true });
+    const ledger = await new EpochLedger(ledgerOptionsOf(setup!.config, setup!.consortium, suite)).refresh();
+    // Epoch 2 had only three inputs, so the row was disputed there, and its break named the field.
+    expect(ledger.breaks()).toMatchObject([
+      { field: '(record)', status: 'open', first: 0, last: 5 },
+      { field: 'v', status: 'cleared', first: 2, last: 2 },
+    ]);
     expect(world.errors).toEqual([]);
   },
 );

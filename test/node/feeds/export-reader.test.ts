@@ -153,3 +153,26 @@ it('refuses signs that an unchanged row contradicts', async () => {
   expect(await read('k,v,debit\n1,,5\n2,,6\n')).toBe(true);
   expect(await read('k,v,debit\n1,,5\n2,,-6\n')).toBe(false);
 });
+
+it.each([
+  { change: 'nothing', terms: {}, isReadWhole: false },
+  { change: 'the schema', terms: { schema: { ...schema, digest: new Uint8Array(32) } }, isReadWhole: true },
+  { change: 'to proofs', terms: { proofs: {} }, isReadWhole: true },
+])(
+  'after a manifest that changes $change, the export is read whole: $isReadWhole',
+  async ({ terms, isReadWhole }) => {
+    const scratch = { folder, memoryBytes: 2 ** 16 };
+    const settings = { bank: 'a', data: { source, skipBadRows: true, where: [] } };
+    const bases = memoryBases({ schema, oprf: null });
+    writeFileSync(join(folder, 'bank.dialect.json'), '{}');
+    writeFileSync(source, fileOf(rowsOf(50)));
+    const previous = new ExportReader({ schema } as unknown as Manifest, scratch);
+    await previous.read(settings, 0, () => bases.empty);
+    const next = new ExportReader({ schema, ...terms } as unknown as Manifest, scratch);
+    next.takeOver(previous, bases);
+    parsing.mockClear();
+    await next.read(settings, 1, () => bases.empty);
+    next.close();
+    expect(parsing.mock.calls.some(([rows]) => Array.isArray(rows))).toBe(isReadWhole);
+  },
+);
