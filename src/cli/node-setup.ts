@@ -1,6 +1,6 @@
 /** The subcommands of `concordat node` that set a node up and change a consortium's members. */
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
@@ -75,7 +75,14 @@ import { jsonText } from '../report/text/formats.js';
 import { databaseUrl, isUrl } from '../sources/locate.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectPermissions, readJson } from '../system/input.js';
-import { expectDirectory, replaceFile, SECRET_FILE, writeFile, writeNewFiles } from '../system/output.js';
+import {
+  expectDirectory,
+  makeDirectory,
+  replaceFile,
+  SECRET_FILE,
+  writeFile,
+  writeNewFiles,
+} from '../system/output.js';
 import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
 import { emptyStartOption, wholeNumber } from './options.js';
@@ -484,8 +491,7 @@ class NewNodeFolder {
     const path = dirname(config);
     const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
-    for (const folder of ['state', 'successors'])
-      mkdirSync(join(path, folder), { recursive: true, mode: 0o700 });
+    for (const folder of ['state', 'successors']) makeDirectory(join(path, folder), 0o700);
     const directory = storeFolder(join(path, 'state'), chain.epoch);
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
     await store.close();
@@ -691,7 +697,7 @@ const interrupted = (signal: string): string =>
 
 function createFolder(folder: string): void {
   expectDirectory(folder);
-  mkdirSync(folder, { recursive: true });
+  makeDirectory(folder);
 }
 
 function printConsortium(

@@ -117,6 +117,28 @@ function expectWritable(path: string, directory: string): void {
 }
 
 /**
+ * Creates a directory and its missing parents, and makes their names durable. Otherwise a power failure could lose the
+ * directory with every synced file in it. System errors are thrown unchanged.
+ * @returns the first directory that was created, if any
+ */
+export function makeDirectory(path: string, mode = 0o777): string | undefined {
+  const created = mkdirSync(path, { recursive: true, mode });
+  // A directory that exists may be from a process that was killed before it synced.
+  const top = dirname(resolve(created ?? path));
+  for (let level = resolve(path); level !== top && level !== dirname(level); level = dirname(level))
+    try {
+      syncDirectory(dirname(level));
+    } catch (error) {
+      if (!isForeignDirectory(error)) throw error;
+    }
+  return created;
+}
+
+/** Returns whether a directory could not be synced because this process may not read it, or because it is read-only. */
+export const isForeignDirectory = (error: unknown): boolean =>
+  ['EACCES', 'EPERM', 'EROFS', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '');
+
+/**
  * Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only command-line code
  * may call it, because a deferred signal exits the process.
  */
@@ -142,7 +164,7 @@ export function replaceDirectory(path: string, files: OutputFiles, mode = 0o777)
   const undo: (() => void)[] = [];
   try {
     const target = followLinks(path);
-    const created = mkdirSync(dirname(target), { recursive: true });
+    const created = makeDirectory(dirname(target));
     if (created !== undefined) undo.push(() => rmSync(created, { recursive: true, force: true }));
     const exists = existsSync(target);
     const temporary = temporaryBeside(exists ? join(target, '.concordat') : target);
@@ -162,7 +184,7 @@ export function replaceDirectory(path: string, files: OutputFiles, mode = 0o777)
       rmSync(temporary, { recursive: true, force: true });
       for (const folder of [...folders, '.']) syncDirectory(join(target, folder));
     } else {
-      for (const folder of folders) syncDirectory(join(temporary, folder));
+      for (const folder of [...folders, '.']) syncDirectory(join(temporary, folder));
       renameSync(temporary, target);
       syncDirectory(dirname(target));
     }

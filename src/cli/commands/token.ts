@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -10,7 +10,7 @@ import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
-import { expectNew, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { expectNew, makeDirectory, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { addUnlockOptions, newKeystore, openKeystore, pinFileOption, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
 import { type JsonFlag, printLines, printPage, withJsonFailure } from '../output.js';
@@ -67,7 +67,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   if (!existsSync(module)) inputError(flags.module, 'there is no such file');
   expectPermissions(module, 'trusted');
   expectNew(backup);
-  if (flags.new) asOutput(keystore, () => mkdirSync(dirname(keystore), { recursive: true, mode: 0o700 }));
+  if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), 0o700));
   else expectEncryptedKeystore(keystore);
   const bls = await loadBls();
   const created = flags.new ? await newKeystore(keystore, flags, bls) : null;

@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { asyncFiles, constants } from '../../system/files.js';
+import { isForeignDirectory } from '../../system/output.js';
 import { openBaseStore, type StoredBases } from './base-store.js';
 
 /** A file that is open for reading and writing. */
@@ -51,12 +52,6 @@ export interface FileSystem {
   openBases(path: string, format: WireRecordFormat): StoredBases;
 }
 
-/**
- * The errors that are ignored when syncing a parent directory that already existed. They show that no process
- * of this bank can have created anything there.
- */
-const FOREIGN_DIRECTORY_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
-
 /** The file system of the node's computer. */
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
@@ -65,7 +60,7 @@ export const nodeFileSystem: FileSystem = {
     let isMade = top !== null;
     for (let level = dirname(resolve(path)); ; level = dirname(level)) {
       await nodeFileSystem.syncDirectory(level).catch((error: NodeJS.ErrnoException) => {
-        if (isMade || !FOREIGN_DIRECTORY_CODES.has(error.code ?? '')) throw error;
+        if (isMade || !isForeignDirectory(error)) throw error;
       });
       if (level === top) isMade = false;
       if (level === dirname(level)) return;

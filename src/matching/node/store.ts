@@ -20,14 +20,13 @@ import { asOutput, inputError } from '../../system/errors.js';
 import {
   closeSync,
   existsSync,
-  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
   readSync,
   rmSync,
 } from '../../system/files.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import { exactJson, OpenItems, parseExactJson } from '../core/open-items.js';
 import type { PeriodRows } from './book-reader.js';
 
@@ -96,7 +95,7 @@ function readLines(file: string): string[] {
 export async function createMatchingStore(options: StoreOptions): Promise<void> {
   const folder = storeFolder(options.directory);
   if (existsSync(join(folder, 'log'))) return;
-  asOutput(folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
+  asOutput(folder, () => makeDirectory(folder, 0o700));
   if (!existsSync(join(folder, 'open-items')))
     saveItems(options, new OpenItems(matchingRules(options.manifest.schema), options.bank), {
       applied: 0,

@@ -23,8 +23,8 @@ import { csvPathOf } from '../../sources/open.js';
 import { SourceFile } from '../../sources/source-file.js';
 import { exclusionNotices } from '../../sources/table/row-filter.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
-import { lstatSync, mkdirSync } from '../../system/files.js';
-import { SECRET_FILE, writeAtomically } from '../../system/output.js';
+import { lstatSync } from '../../system/files.js';
+import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
 import { StorageFault } from '../datasets/page-file.js';
 import { type DatasetStorageError, scratchPages } from '../datasets/read-dataset.js';
 import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
@@ -50,7 +50,7 @@ interface StateIndex {
  * @throws {@link DatasetStorageError}, also from the returned function
  */
 export function readerWithState(schema: Schema, folder: string) {
-  inFolder(folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
+  inFolder(folder, () => makeDirectory(folder, 0o700));
   return async (file: TableFile, readWhole: () => Promise<ReadTable>): Promise<ReadTable> => {
     const path = csvPathOf(file.file);
     const version = versionOf(path);

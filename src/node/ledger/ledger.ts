@@ -14,8 +14,8 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { compareKeyText } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { jsonText } from '../../report/text/formats.js';
-import { existsSync, mkdirSync } from '../../system/files.js';
-import { createFiles } from '../../system/output.js';
+import { existsSync } from '../../system/files.js';
+import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerOptions, LedgerPromise, SignFunction } from './contract.js';
@@ -77,7 +77,7 @@ export interface ResolutionEffects {
 
 /** Creates a file of the ledger. It never replaces one. */
 export function createJsonFile(path: string, content: object): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
+  makeDirectory(dirname(path), 0o750);
   createFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
 

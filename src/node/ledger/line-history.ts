@@ -9,9 +9,9 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { asOutput, inputError } from '../../system/errors.js';
-import { existsSync, mkdirSync, rmSync } from '../../system/files.js';
+import { existsSync, rmSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import { epochFolder, pathsIn } from './files.js';
 
 /** The most files that are read for one version. */
@@ -117,7 +117,7 @@ export class LineHistory {
       before && before.chain.length < MAX_CHAIN && before.linesRead + added.length <= 2 * lines.length;
     const header: Header = isDelta ? { since, removed } : { since: null, removed: [] };
     const body = [JSON.stringify(header), ...(isDelta ? added : ordered)];
-    asOutput(this.folder, () => mkdirSync(this.folder, { recursive: true, mode: 0o750 }));
+    asOutput(this.folder, () => makeDirectory(this.folder, 0o750));
     replaceFile(
       this.#file(epoch),
       [...body, checksumOf(body)].map((line) => `${line}\n`),

@@ -17,9 +17,9 @@ import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { expectPermissions, readJson } from '../../system/input.js';
-import { createFiles, SECRET_FILE } from '../../system/output.js';
+import { createFiles, makeDirectory, SECRET_FILE } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 
 const FORMAT = 'concordat-share';
@@ -78,7 +78,7 @@ export function writeSecret(
   const after = succeeded ? sharingId(succeeded) : null;
   const salt = randomBytes(32);
   const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
-  asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
+  asOutput(dirname(path), () => makeDirectory(dirname(path), 0o700));
   const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
   createFiles([{ path, text, mode: SECRET_FILE }]);
 }

@@ -65,7 +65,10 @@ export class ReconciliationJob implements MainJob {
   constructor(private readonly context: JobContext) {
     const { config } = context.setup;
     this.#config = config;
-    this.#results = new ResultWriter({ ...config, keepResults: config.keepResults ?? KEEP_RESULTS });
+    this.#results = new ResultWriter(
+      { ...config, keepResults: config.keepResults ?? KEEP_RESULTS },
+      context.setup.suite.vrf,
+    );
     this.schedule = context.cut
       ? new CutSchedule(context.cut)
       : cronSchedule(config.epochs, this.#results.progress.since);

@@ -6,9 +6,9 @@ import type { Claims } from '../../data/base/claims.js';
 import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
-import { existsSync, mkdirSync } from '../../system/files.js';
+import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime, wallTime } from '../../system/time.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
@@ -242,7 +242,7 @@ export class OprfStatusTracker {
     const evidence = this.#unwritten.get(server);
     try {
       if (evidence) {
-        mkdirSync(dirname(file), { recursive: true });
+        makeDirectory(dirname(file));
         replaceFile(file, oprfEvidenceJson(evidence));
         this.#unwritten.delete(server);
       }

@@ -20,6 +20,7 @@ import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../sys
 import { readInput, readJson } from '../../system/input.js';
 import {
   type FileContent,
+  makeDirectory,
   type OutputFiles,
   replaceDirectory,
   temporaryBeside,
@@ -133,7 +134,10 @@ export class ResultWriter {
   /** The latest result with rows that was written. It is undefined until the folders have been searched. */
   #latest: Pick<ListFile, 'tableEpoch' | 'result'> | null | undefined;
 
-  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>) {
+  constructor(
+    private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>,
+    private readonly vrf = ell2,
+  ) {
     this.state = new StateFile(config.directory);
     this.progress = readProgress(config.directory);
   }
@@ -187,6 +191,8 @@ export class ResultWriter {
       if (!existsSync(folder)) this.#write(result);
       else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');
+      // The process that renamed the folder into place may have been killed before it synced the name.
+      else asOutput(folder, () => makeDirectory(folder));
       this.progress.published = epoch + 1;
       this.save();
       this.#pending.delete(epoch);
@@ -228,7 +234,7 @@ export class ResultWriter {
     try {
       // Another table may have another schema, so its first result is written as a whole.
       const earlier = this.#latest?.tableEpoch === tableEpoch ? { ...this.#latest.result, ids: null } : null;
-      const sketchKey = draft ? sketchKeyOf(manifest, ell2.proofToHash(draft.saltProof)) : null;
+      const sketchKey = draft ? sketchKeyOf(manifest, this.vrf.proofToHash(draft.saltProof)) : null;
       const added = stored.add(epoch, sealed.outcome!, sketchKey, earlier);
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
       if (!added) {

@@ -9,8 +9,8 @@ import type { Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
 import { inputError } from '../../system/errors.js';
-import { existsSync, mkdirSync } from '../../system/files.js';
-import { expectDirectory, replaceFile } from '../../system/output.js';
+import { existsSync } from '../../system/files.js';
+import { expectDirectory, makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
 import { epochFolder } from '../ledger/files.js';
 
@@ -186,7 +186,7 @@ export class RootSignatureCollector {
     const { manifest, results } = this.host;
     const file = signersPathOf(epochFolder(results, epoch));
     expectDirectory(dirname(file));
-    mkdirSync(dirname(file), { recursive: true });
+    makeDirectory(dirname(file));
     const list = [...signatures].map(([bank, signature]) => ({ bank, signature }));
     replaceFile(file, signaturesJson(manifest.banks, list));
   }

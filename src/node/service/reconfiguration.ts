@@ -26,9 +26,9 @@ import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-docu
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
-import { existsSync, mkdirSync, readdirSync } from '../../system/files.js';
+import { existsSync, readdirSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import type { Node } from '../epochs/node.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
@@ -206,7 +206,7 @@ export function storeForwarded(
   } catch {
     inputError(source, 'it is not JSON');
   }
-  mkdirSync(folder, { recursive: true });
+  makeDirectory(folder);
   const { chain, members } = consortium
     .successionOf(consortium.manifest)
     .verify(consortium, json, source, suite);

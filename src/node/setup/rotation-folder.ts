@@ -16,9 +16,9 @@ import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { clipped } from '../../report/text/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
-import { existsSync, mkdirSync } from '../../system/files.js';
+import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { makeDirectory, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';
 import { readSetupFile, writeOnce } from './bank-files.js';
 import { ShareFolder } from './share-folder.js';
@@ -209,5 +209,4 @@ function readDocument<S extends v.GenericSchema>(file: string, shape: S): v.Infe
   return inputError(file, `${member} is not as \`concordat rotate\` writes it`);
 }
 
-const makeFolder = (folder: string): void =>
-  void asOutput(folder, () => mkdirSync(folder, { recursive: true, mode: 0o755 }));
+const makeFolder = (folder: string): void => void asOutput(folder, () => makeDirectory(folder, 0o755));

@@ -2,7 +2,7 @@
 
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { WithStartWorkflowOperation } from '@temporalio/client';
@@ -16,7 +16,7 @@ import { sealOverSeals } from '../../protocol/seal/verify-documents.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import { builtProgram } from '../../system/thread.js';
 import { genesisConfiguration } from '../jobs/registry.js';
 import { epochFolder } from '../ledger/files.js';
@@ -165,7 +165,7 @@ async function combineSeals(
   if (combined.cut !== cut)
     throw otherCut(`the epoch was sealed with the cut ${new Date(combined.cut).toJSON()}`);
   const file = combinedSealFile(folder, combined.epoch);
-  asOutput(file, () => mkdirSync(dirname(file), { recursive: true }));
+  asOutput(file, () => makeDirectory(dirname(file)));
   replaceFile(file, jsonText(combined));
   return { root: combined.root, incomplete };
 }

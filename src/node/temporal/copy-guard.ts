@@ -9,10 +9,10 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { asOutput } from '../../system/errors.js';
-import { replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import type { SwapResult, TokenSwap } from './workflows.js';
 
 /**
@@ -26,7 +26,7 @@ export async function claimFolder(
 ): Promise<boolean> {
   const tokens = join(folder, 'tokens');
   const next = randomUUID();
-  asOutput(tokens, () => mkdirSync(tokens, { recursive: true }));
+  asOutput(tokens, () => makeDirectory(tokens));
   // The token is durable before the register can adopt it, so that a crash never turns the original into a copy.
   replaceFile(join(tokens, next), '');
   const held = asOutput(tokens, () => readdirSync(tokens));

@@ -2,10 +2,11 @@
 // circuit's key. snarkjs computes the contributions. We add a hash-chained transcript in which banks sign
 // their contributions, and require f + 1 contributors and a public random beacon in each phase.
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import { makeDirectory } from '../../system/output.js';
 import { digestOf, keyOf, readBounded } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
 import { withFile, zkError } from '../tools/zk-error.js';
@@ -159,7 +160,7 @@ export async function startCeremony(
     steps: [],
   });
   const state = validateTranscript(parseTranscript(text, file));
-  withFile(options.folder, () => mkdirSync(options.folder, { recursive: true }));
+  withFile(options.folder, () => makeDirectory(options.folder));
   replaceFile(file, text);
   return statusOf(state);
 }
