@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { Dataset, defineSchema } from 'concordat';
 import { openLedger } from 'concordat/node';
 import { Bank, loadSuite, manifestDocument, reconcileOutcome } from 'concordat/protocol';
-import { createTestConsortium } from 'concordat/sim';
+import { createTestManifest } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
 mkdirSync(out);
@@ -30,7 +30,7 @@ const schema = defineSchema({
 });
 const suite = await loadSuite();
 const ids = ['north', 'south', 'east', 'west'];
-const { manifest, secrets } = await createTestConsortium({
+const { manifest, secrets } = await createTestManifest({
   name: 'clearing',
   banks: ids,
   schema,

@@ -30,6 +30,7 @@ const LAYERS = {
   root: [...CORE, 'dry-run', 'report'],
   sim: [...CORE, 'dry-run', 'host', 'report'],
   node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],
+  testing: [...CORE, 'host', 'system', 'sim', 'node'],
   cli: [...CORE, 'host', 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
 };
 /** The files that register the jobs, each with an entry of a list, a member or a re-export. */
@@ -42,6 +43,7 @@ const REGISTRATIONS = [
   'cli/commands/receipt.ts',
   'node/index.ts',
   'sim/index.ts',
+  'testing/types.ts',
 ];
 /** The jobs other than reconciliation, each with the places that may import its folder. */
 const JOB_USERS = {

@@ -1,5 +1,5 @@
 // Shared by the programs in this folder: four members with real keys, and the payments that they submit.
-import { createTestConsortium } from 'concordat/sim';
+import { createTestManifest } from 'concordat/sim';
 
 export const names = ['east', 'north', 'south', 'west'];
 
@@ -8,7 +8,7 @@ export const names = ['east', 'north', 'south', 'west'];
  * generates its own keys: see docs/guides/run-a-node.md.
  */
 export async function createMember(bank, banks = names) {
-  const { manifest, secrets } = await createTestConsortium({ banks, parameters: { delta: 1000 }, seed: 1 });
+  const { manifest, secrets } = await createTestManifest({ banks, parameters: { delta: 1000 }, seed: 1 });
   return { manifest, bank, secrets: secrets[banks.indexOf(bank)] };
 }
 

@@ -142,10 +142,10 @@ function expectBankOptions(options: BankCoreOptions): void {
  * ```ts
  * import { Dataset, defineSchema } from 'concordat';
  * import { Bank, type Input, loadSuite, reconcileOutcome, sealedTable } from 'concordat/protocol';
- * import { createTestConsortium } from 'concordat/sim';
+ * import { createTestManifest } from 'concordat/sim';
  *
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
- * const { manifest, secrets } = await createTestConsortium({ banks: ['north', 'south', 'east', 'west'], schema });
+ * const { manifest, secrets } = await createTestManifest({ banks: ['north', 'south', 'east', 'west'], schema });
  * const suite = await loadSuite();
  * const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
  *

@@ -75,9 +75,9 @@ export {
 } from './simulate/simulate.js';
 export { Simulation, type SimulationOptions } from './simulate/simulation.js';
 export {
-  createTestConsortium,
-  type TestConsortium,
-  type TestConsortiumOptions,
-} from './simulate/test-consortium.js';
+  createTestManifest,
+  type TestManifest,
+  type TestManifestOptions,
+} from './simulate/test-manifest.js';
 export type { SweepOptions } from './sweep/grid.js';
 export { sweep } from './sweep/sweep.js';

@@ -26,6 +26,7 @@ const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/sources/parquet': ['openParquet'],
   'concordat/sources/duckdb': ['openDuckdb'],
   'concordat/sources/postgres': ['openPostgres'],
+  'concordat/testing': ['createTestConsortium'],
   'concordat/sqlite': ['SqliteStore'],
   'concordat/temporal': ['runEpoch'],
   'concordat/zk': ['openProver'],

@@ -20,10 +20,11 @@ import type { Receiver } from '../../host/inbox.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import type { StoredBases } from '../../host/storage/base-store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from '../../host/transport/channels.js';
-import { Bank } from '../../protocol/bank.js';
+import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import type { Evidence } from '../../protocol/evidence/format.js';
 import type { Effects, Input, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
+import { facility } from '../../system/platform.js';
 import { randomBytes } from '../../system/random.js';
 import { expectOprfOptions, OprfHost } from '../oprf/host.js';
 import type { NodeOprf } from '../oprf/types.js';
@@ -37,6 +38,9 @@ import { ownIndex } from './own-keys.js';
 import { expectProver, ProofRunner } from './proof-runner.js';
 
 export type { NodeOptions };
+
+/** Creates a node's protocol core. On a simulated computer it may be a Byzantine one. */
+export const coreFactory = facility((options: BankCoreOptions) => new Bank(options));
 
 /** A call of `Node.reconcile` that waits for its seal. */
 interface PendingEpoch {
@@ -140,7 +144,7 @@ export class Node {
       bases = await openBankBases(options);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
-      const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation, bases });
+      const core = coreFactory()({ manifest, index, secrets, suite, log, chain, incarnation, bases });
       const node = new Node(options, store, bases, core);
       if (manifest.oprf) {
         const send = (to: number, message: Uint8Array) =>

@@ -2,6 +2,7 @@ import { RoundRobinQueue } from '../../consortium/machine/round-robin-queue.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
+import { facility } from '../../system/platform.js';
 import { builtProgram, Thread } from '../../system/thread.js';
 import { nextTurn } from '../../system/time.js';
 import { oprfHostError } from './types.js';
@@ -12,6 +13,12 @@ interface JobReply {
 }
 
 let localGroup: Promise<Ristretto> | undefined;
+
+/** Loads the group for the jobs that run on the caller's thread. */
+export const groupLoader = facility(() => {
+  localGroup ??= loadRistretto();
+  return localGroup;
+});
 
 /**
  * A pool of threads for OPRF arithmetic, started on demand. Waiting jobs are served round-robin by bank. The
@@ -68,8 +75,7 @@ export class OprfJobPool {
 }
 
 async function runLocally(job: OprfJob): Promise<JobReply> {
-  localGroup ??= loadRistretto();
-  const group = await localGroup;
+  const group = await groupLoader()();
   await nextTurn();
   return { result: runOprfJob(group, job), backend: group.name };
 }

@@ -193,8 +193,8 @@ export class DecisionHost {
   ) {
     const { manifest, index, secrets, suite, transport, clock } = options;
     const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
-    const predecessors = (options.predecessors ?? []).map(committeeOf);
-    this.#voter = { ...committeeOf(manifest), predecessors, bank: index, sign };
+    const predecessors = (options.predecessors ?? []).map((each) => committeeOf(each, suite.identity));
+    this.#voter = { ...committeeOf(manifest, suite.identity), predecessors, bank: index, sign };
     this.#host = new Host<Input, Step>(
       {
         step: (inputs) => inputs.flatMap((input) => this.#handle(input)),

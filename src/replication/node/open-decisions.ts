@@ -71,10 +71,10 @@ export interface DecisionsHandle {
  * ```ts
  * import { mkdtemp } from 'node:fs/promises';
  * import { localTransport, openDecisions } from 'concordat/node';
- * import { createTestConsortium } from 'concordat/sim';
+ * import { createTestManifest } from 'concordat/sim';
  *
  * const banks = ['north', 'south', 'east', 'west'];
- * const { manifest, secrets } = await createTestConsortium({ banks });
+ * const { manifest, secrets } = await createTestManifest({ banks });
  * const transport = localTransport();
  * const voters = await Promise.all(
  *   banks.map(async (bank, i) =>

@@ -143,14 +143,14 @@ export interface ReplicaHandle {
  * ```ts
  * import { localTransport, openReplica } from 'concordat/node';
  * import { MemoryStore, type StateMachine } from 'concordat/replication';
- * import { createTestConsortium } from 'concordat/sim';
+ * import { createTestManifest } from 'concordat/sim';
  *
  * const machine: StateMachine = {
  *   kinds: { note: [1] },
  *   execute: ({ payload }, state, bank) => void state.set(bank, payload),
  * };
  * const banks = ['north', 'south', 'east', 'west'];
- * const { manifest, secrets } = await createTestConsortium({ banks });
+ * const { manifest, secrets } = await createTestManifest({ banks });
  * const transport = localTransport();
  * const replicas = await Promise.all(
  *   banks.map((bank, i) =>

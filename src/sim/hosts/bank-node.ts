@@ -6,18 +6,9 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
-import { messageTypeOf } from '../../protocol/wire/message-codec.js';
-import type { Message } from '../../protocol/wire/messages.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
-import {
-  type AdversarialSend,
-  type Adversary,
-  type AttackContext,
-  type ByzantineCore,
-  checkedSends,
-} from '../adversaries/adversary.js';
-import { wholeDraft } from '../adversaries/toolkit/drafts.js';
-import { createMessageReader } from '../network/message-reader.js';
+import type { AdversarialSend, Adversary, ByzantineCore } from '../adversaries/adversary.js';
+import { Attacker, type AttackTools } from '../adversaries/attacker.js';
 import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
 import { SimulatedStore } from './simulated-store.js';
@@ -46,20 +37,8 @@ export interface BankNodeOptions {
   readonly reconcile: Reconcile;
   /** Creates or verifies proofs, and returns the answer with its simulated duration in milliseconds. */
   readonly prove: (request: ProofRequest) => { readonly answer: ProofAnswer; readonly after: number };
-  /** The part of the {@link AttackContext} that the node cannot supply itself. Null for an honest bank. */
-  readonly tools: Omit<
-    AttackContext,
-    | 'bank'
-    | 'dataset'
-    | 'input'
-    | 'incoming'
-    | 'received'
-    | 'receivedType'
-    | 'step'
-    | 'now'
-    | 'memory'
-    | 'stop'
-  > | null;
+  /** The tools of the adversary. Null for an honest bank. */
+  readonly tools: AttackTools | null;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
   /** Called before the bank is told to start a run. */
@@ -75,8 +54,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
   readonly #store: SimulatedStore;
   /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
   readonly #latest = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
-  readonly #attackMemory = new Map<string, unknown>();
-  readonly #read: (bytes: Uint8Array) => Message | null;
+  readonly #attacker: Attacker | null;
   /** The adversary's replacement for the bank's core, if any. */
   readonly #byzantineCore: ByzantineCore | undefined;
   #bank: Bank;
@@ -85,10 +63,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
   /** The last run of that epoch that the bank was told to start. */
   #startedRun = 0;
   #dataset: Dataset;
-  /** The number of inputs that the adversary has seen. */
-  #attackSteps = 0;
   /** Whether the adversary has stopped the bank. That takes effect after the current event. */
-  #isHalting = false;
   #isHalted = false;
   /** The messages of the current event that the adversary sends later. */
   readonly #delayed: AdversarialSend[] = [];
@@ -103,7 +78,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     this.#bank = create({ bases: this.#store.bases });
     this.#started = chain.epoch - 1;
     this.#byzantineCore = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
-    this.#read = tools ? createMessageReader(manifest.size) : () => null;
+    this.#attacker = adversary && tools && new Attacker(adversary, tools);
   }
 
   /** The bank's core. A restart replaces it. */
@@ -172,12 +147,13 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     }
     for (const { to, bytes, after } of this.#delayed.splice(0))
       this.later(after!, () => this.environment.send(to, bytes));
-    this.#isHalted = this.#isHalting;
+    this.#isHalted = this.#attacker?.hasStopped ?? false;
   }
 
   protected step([input]: InputBatch<Input>): BankStep | null {
     if (this.#isHalted) return null;
-    const context = this.#attackContext(input);
+    const datasetInUse = () => this.#store.loadRun(this.#bank.run) ?? this.#dataset;
+    const context = this.#attacker?.contextOf(input, this.#bank, this.options.now(), datasetInUse);
     if (context && this.options.adversary?.accepts?.(context) === false) return null;
     const crash = this.countStep();
     let effects: Effects;
@@ -189,7 +165,9 @@ export class BankNode extends HostedProcess<Input, BankStep> {
       return null;
     }
     if (crash) return { ...effects, crash };
-    const outgoing = this.#tamper(context, effects);
+    const outgoing: readonly AdversarialSend[] = context
+      ? this.#attacker!.tamper(context, effects)
+      : effects.send;
     this.#delayed.push(...outgoing.filter(({ after }) => after));
     return { ...effects, send: outgoing.filter(({ after }) => !after) };
   }
@@ -272,58 +250,4 @@ export class BankNode extends HostedProcess<Input, BankStep> {
         this.options.onOutput(this.#bank.index, output);
     this.options.onCrash(crash, isTorn);
   }
-
-  /** Returns the adversary's view of an input, or null for an honest bank. */
-  #attackContext(input: Input): AttackContext | null {
-    const { adversary, tools, now } = this.options;
-    if (!adversary || !tools) return null;
-    const read = this.#read;
-    const datasetInUse = () => this.#store.loadRun(this.#bank.run) ?? this.#dataset;
-    return {
-      ...tools,
-      bank: this.#bank,
-      get dataset() {
-        return datasetInUse();
-      },
-      input,
-      get received() {
-        const message = input.type === 'message' ? read(input.bytes) : null;
-        return message?.type === 'draft' ? { ...message, draft: wholeDraft(message.draft, this) } : message;
-      },
-      get receivedType() {
-        return input.type === 'message' ? (read(input.bytes)?.type ?? null) : null;
-      },
-      incoming: input.type === 'message' ? input : null,
-      step: ++this.#attackSteps,
-      now: now(),
-      memory: this.#attackMemory,
-      stop: () => {
-        this.#isHalting = true;
-      },
-    };
-  }
-
-  /** Returns the messages to send, after the adversary's attack if it is active. */
-  #tamper(context: AttackContext | null, effects: Effects): readonly AdversarialSend[] {
-    const { adversary } = this.options;
-    if (!adversary?.attack || !context) return effects.send;
-    if (adversary.trigger && !adversary.trigger(context)) return effects.send;
-    const sends = adversary.attack(
-      effects.send.map((send) => unabridged(send, context, effects)),
-      context,
-    );
-    return checkedSends(adversary, sends);
-  }
-}
-
-/**
- * Expands a draft or a seal that omits what its receiver already knows. Strategies work on the full forms,
- * which every bank also accepts.
- */
-function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
-  if (messageTypeOf(send.bytes) === 'compact-seal')
-    return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };
-  const message = messageTypeOf(send.bytes) === 'draft' ? context.decode(send.bytes) : null;
-  if (message?.type !== 'draft') return send;
-  return { ...send, bytes: context.encode({ ...message, draft: wholeDraft(message.draft, context) }) };
 }

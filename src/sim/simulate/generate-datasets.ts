@@ -3,7 +3,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Random } from '../../protocol/local/random.js';
 import { generate, type PaymentsSchema } from '../datasets/generate.js';
 import { checkDataOptions, type DataOptions } from './generated-plan.js';
-import { expectBankNames } from './test-consortium.js';
+import { expectBankNames } from './test-manifest.js';
 
 /**
  * The options of {@link generateDatasets}.

@@ -16,13 +16,13 @@ import type { LedgerAction } from '../../../src/node/ledger/contract.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { loadPersonKey, publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
-import { createTestConsortium } from '../../../src/sim/simulate/test-consortium.js';
+import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { Folder } from '../../cli/folder.js';
 import { facing, rules, schema } from '../core/open-items-fixture.js';
 
 const MEMBERS = ['north', 'south'];
 const suite = defaultSuite(await loadBls());
-const { manifest, secrets } = await createTestConsortium({ banks: MEMBERS, schema, seed: 1 });
+const { manifest, secrets } = await createTestManifest({ banks: MEMBERS, schema, seed: 1 });
 
 /** One bank. Its people are `maker` and `checker`, with the keys `maker.pem` and `checker.pem`. */
 export class Desk {

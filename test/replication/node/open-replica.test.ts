@@ -12,13 +12,13 @@ import {
   openReplica,
   type ReplicaEvent,
 } from '../../../src/replication/node/open-replica.js';
-import { createTestConsortium, type TestConsortium } from '../../../src/sim/simulate/test-consortium.js';
+import { createTestManifest, type TestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 
 const BANKS = ['a', 'b', 'c', 'd'];
 const parameters = { delta: 200 };
-const first = await createTestConsortium({ banks: BANKS, parameters, seed: 1 });
+const first = await createTestManifest({ banks: BANKS, parameters, seed: 1 });
 const { manifest } = first;
 const machine: StateMachine = {
   kinds: { put: [1] },
@@ -31,7 +31,7 @@ const opened: { close(): Promise<void> }[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((each) => each.close())));
 afterAll(() => folder.remove());
 
-function memberOf({ manifest, secrets }: TestConsortium, bank: string, transport: LinkSource) {
+function memberOf({ manifest, secrets }: TestManifest, bank: string, transport: LinkSource) {
   return { manifest, bank, secrets: secrets[manifest.indexOf(bank)]!, transport };
 }
 
@@ -67,7 +67,7 @@ describe('openReplica', { timeout: 60_000 }, () => {
   });
 
   it('moves to a manifest with new keys, a new bank and one that leaves', async () => {
-    const second = await createTestConsortium({ banks: ['e', 'a', 'b', 'c'], parameters, seed: 2 });
+    const second = await createTestManifest({ banks: ['e', 'a', 'b', 'c'], parameters, seed: 2 });
     const transport = localTransport();
     const events: ReplicaEvent[] = [];
     const a = await open('a', transport, { onEvent: (event) => events.push(event) });

@@ -62,9 +62,12 @@ export interface DecisionVoter extends DecisionCommittee {
 }
 
 /** Returns the committee of a manifest's banks, which sign with their Ed25519 identity keys. */
-export function committeeOf({ consortiumId, size, faults, banks }: Manifest): DecisionCommittee {
+export function committeeOf(
+  { consortiumId, size, faults, banks }: Manifest,
+  scheme: Pick<typeof identity, 'verify'> = identity,
+): DecisionCommittee {
   const verify: DecisionCommittee['verify'] = (bank, statement, signature) =>
-    bank < size && identity.verify(banks[bank]!.identity, hash('decision', statement), signature);
+    bank < size && scheme.verify(banks[bank]!.identity, hash('decision', statement), signature);
   return { consortiumId, size, faults, banks, verify };
 }
 

@@ -113,7 +113,7 @@ export interface OperationError {
  * ```ts
  * import { localTransport, openReplica } from 'concordat/node';
  * import { failOperation, MemoryStore, type StateMachine } from 'concordat/replication';
- * import { createTestConsortium } from 'concordat/sim';
+ * import { createTestManifest } from 'concordat/sim';
  *
  * const machine: StateMachine = {
  *   kinds: { claim: [1] },
@@ -122,7 +122,7 @@ export interface OperationError {
  *     state.set('owner', payload);
  *   },
  * };
- * const { manifest, secrets } = await createTestConsortium({ banks: ['solo'] });
+ * const { manifest, secrets } = await createTestManifest({ banks: ['solo'] });
  * const member = { manifest, bank: 'solo', secrets: secrets[0]!, transport: localTransport() };
  * const replica = await openReplica({ ...member, machine, store: new MemoryStore() });
  * const claim = { kind: 'claim', payload: Uint8Array.of(1) };

@@ -9,7 +9,7 @@ import {
   type PairStep,
 } from '../../../../src/matching/core/pair/session.js';
 import type { BookRow, ManualAction, PairInput } from '../../../../src/matching/core/types.js';
-import { createTestConsortium } from '../../../../src/sim/simulate/test-consortium.js';
+import { createTestManifest } from '../../../../src/sim/simulate/test-manifest.js';
 
 export const schema = defineSchema({
   name: 'payments',
@@ -32,12 +32,12 @@ export const schema = defineSchema({
 export const suite = defaultSuite(await loadBls());
 
 /** The names are not in order, so that a bank's index and its side differ. */
-export const four = await createTestConsortium({
+export const four = await createTestManifest({
   banks: ['west', 'east', 'north', 'south'],
   schema,
   seed: 1,
 });
-export const two = await createTestConsortium({ banks: ['west', 'east'], schema, seed: 2 });
+export const two = await createTestManifest({ banks: ['west', 'east'], schema, seed: 2 });
 
 const FIELDS = schema.fields.map(({ name }) => name);
 

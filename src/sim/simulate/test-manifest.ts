@@ -10,11 +10,11 @@ import { createConsortium, freshBytes, freshKeys } from '../../protocol/local/co
 import { Random } from '../../protocol/local/random.js';
 
 /**
- * The options of {@link createTestConsortium}.
+ * The options of {@link createTestManifest}.
  * @category Test data
  * @experimental
  */
-export interface TestConsortiumOptions {
+export interface TestManifestOptions {
   /** The names of the banks, in the order of the manifest. */
   readonly banks: readonly string[];
   /** The name of the consortium; `test` by default. */
@@ -34,7 +34,7 @@ export interface TestConsortiumOptions {
  * @category Test data
  * @experimental
  */
-export interface TestConsortium {
+export interface TestManifest {
   /** The manifest, signed by all banks. */
   readonly manifest: Manifest;
   /** The secret keys of each bank, in the order of the manifest. */
@@ -49,15 +49,15 @@ export interface TestConsortium {
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
  * @example
  * ```ts
- * import { createTestConsortium } from 'concordat/sim';
+ * import { createTestManifest } from 'concordat/sim';
  *
- * const { manifest, secrets } = await createTestConsortium({ banks: ['north', 'south', 'east', 'west'] });
+ * const { manifest, secrets } = await createTestManifest({ banks: ['north', 'south', 'east', 'west'] });
  * console.log(manifest.faults, manifest.quorum, secrets.length); // 1 3 4
  * ```
  * @category Test data
  * @experimental
  */
-export async function createTestConsortium(options: TestConsortiumOptions): Promise<TestConsortium> {
+export async function createTestManifest(options: TestManifestOptions): Promise<TestManifest> {
   expectKnownOptions(options, {
     banks: true,
     name: true,

@@ -1,0 +1,385 @@
+/**
+ * The nodes of a consortium on simulated computers, and the work of their operators. Each node is the `RunningBank` of
+ * `openBank`, with its service, jobs and stores. Only the setup differs from a real one: one dealer makes all keys and
+ * manifests, and keystores are not encrypted.
+ */
+
+import { dirname, join, resolve } from 'node:path';
+import { manifestDocument } from '../consortium/manifest/documents.js';
+import { maxFaults } from '../consortium/manifest/quorum.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { BankSecrets } from '../crypto/keys/keys.js';
+import { Dataset } from '../data/records/dataset.js';
+import type { RowInput } from '../data/schema/row.js';
+import type { Schema } from '../data/schema/schema.js';
+import type { BankConfig } from '../node/bank/bank-config.js';
+import { RunningBank } from '../node/bank/running-bank.js';
+import type { BankHandle, OpenBankOptions } from '../node/bank/types.js';
+import { coreFactory } from '../node/epochs/node.js';
+import { suiteLoader } from '../node/jobs/inspect.js';
+import { groupLoader } from '../node/oprf/job-pool.js';
+import { sharesBeside, writeShare } from '../node/oprf/share-file.js';
+import { bankError } from '../node/service/bank-error.js';
+import { keystores } from '../node/service/keyring.js';
+import type { LogFields, Logger } from '../node/service/logger.js';
+import { epochsWith } from '../node/service/reconfiguration.js';
+import type { RecordsRequest } from '../node/service/records-function.js';
+import {
+  type BankKeys,
+  type Consortium,
+  type ConsortiumOptions,
+  createConsortium,
+  drawKeys,
+} from '../protocol/local/consortium.js';
+import type { Random } from '../protocol/local/random.js';
+import { type Adversary, checkedRecords } from '../sim/adversaries/adversary.js';
+import { existsSync, moduleImporter, readFileSync } from '../system/files.js';
+import { readJson } from '../system/input.js';
+import { makeDirectory, replaceFile, SECRET_FILE } from '../system/output.js';
+import { CorruptibleBank } from './byzantine-bank.js';
+import { SimulatedComputer, type SimulatedProcess } from './computer.js';
+import { copyEntry, type DiskDirectory, directoryAt, setEntry, syncEntry } from './disk.js';
+import { awaitProcess, remoteHandle } from './handle.js';
+import { SimulatedNetwork } from './network.js';
+import { outside, Scheduler } from './scheduler.js';
+
+type Rows = Iterable<RowInput<Schema>> | AsyncIterable<RowInput<Schema>> | Dataset;
+
+/** The options of a {@link Cluster}. */
+export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {
+  readonly banks: readonly string[];
+  readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'oprf'>;
+  readonly suite: Suite;
+  readonly random: Random;
+  /** The time of all wall clocks at the start, in Unix milliseconds. */
+  readonly startTime: number;
+  /** Returns the keys with a name. By default they are derived from the seed, which takes longer than a small epoch. */
+  readonly keysOf?: (name: string) => BankKeys;
+  /** Returns further members of a bank's `node.json`. */
+  readonly configOf: (bank: string) => Partial<BankConfig>;
+  /** Returns a bank's records, unless its configuration has `data`. Time stands still meanwhile. */
+  readonly records?: ((bank: string, request: RecordsRequest) => Rows | PromiseLike<Rows>) | undefined;
+  /** The state machine of the replicated log. */
+  readonly machine?: object | undefined;
+  readonly onLog?: (bank: string, level: keyof Logger, event: string, fields: LogFields) => void;
+  readonly onError?: (bank: string, error: Error) => void;
+}
+
+/**
+ * The differences between a manifest and its successor. Each member lists banks by name.
+ * @category Testing
+ * @experimental
+ */
+export interface ManifestChange {
+  /** The banks that join. */
+  readonly add?: readonly string[] | undefined;
+  /** The banks that leave. */
+  readonly remove?: readonly string[] | undefined;
+  /** The banks that get new keys. */
+  readonly rotate?: readonly string[] | undefined;
+}
+
+/** A manifest with the secrets of its banks, and its first epoch. */
+export interface Generation extends Consortium {
+  readonly epoch: number;
+  /** The name of each bank's keys. */
+  readonly keyNames: ReadonlyMap<string, string>;
+}
+
+/** The folders that a node writes, which a lost disk takes and a backup restores. The operator keeps the other files. */
+const WRITTEN_FOLDERS = ['state', 'results', 'ledger'];
+
+/** The node of one bank, through all its processes. */
+export class SimulatedNode {
+  readonly computer: SimulatedComputer;
+  /** The handle of the latest process that has started. */
+  handle: BankHandle | null = null;
+  /** The same bank, to be called only inside its process. */
+  running: RunningBank | null = null;
+  adversary: Adversary | null = null;
+  /** The value of `--log` that the operator gives, until the node has been in service with it. */
+  statedLog: 'new' | 'lost' | undefined = 'new';
+  readonly #folder: string;
+
+  constructor(
+    private readonly cluster: Cluster,
+    readonly name: string,
+    keyName: string,
+  ) {
+    const { random, configOf, machine } = cluster.options;
+    this.computer = new SimulatedComputer(
+      name,
+      cluster.scheduler,
+      random.fork(`computer ${name}`),
+      cluster.clockOffset,
+    );
+    this.#folder = resolve('/simulated', encodeURIComponent(name));
+    this.write('manifest.json', manifestDocument(cluster.generations[0]!.manifest));
+    this.write('keystore.json', { crypto: keyName });
+    if (machine) this.write('machine.mjs', '');
+    this.write('node.json', {
+      bank: name,
+      keys: { keystore: 'keystore.json' },
+      transport: 'custom',
+      oprfThreads: 0,
+      ...(machine && { replication: { machine: 'machine.mjs' } }),
+      ...configOf(name),
+    });
+  }
+
+  get isRunning(): boolean {
+    const state = this.handle?.status().state;
+    return state === 'open' || state === 'closing';
+  }
+
+  /** Returns the path of a file in the node's folder. */
+  path(name: string): string {
+    return join(this.#folder, name);
+  }
+
+  /** Writes a file durably, as the operator. An object is written as JSON. */
+  write(name: string, content: string | object): void {
+    const path = this.path(name);
+    const text = typeof content === 'string' ? content : JSON.stringify(content);
+    this.#operateIn(dirname(path), () => replaceFile(path, text, { mode: SECRET_FILE }));
+  }
+
+  /** Returns the text of a file, or null if it does not exist. */
+  read(name: string): string | null {
+    const path = this.path(name);
+    return this.computer.operate(() => (existsSync(path) ? readFileSync(path, 'utf8') : null));
+  }
+
+  /** Stores this bank's share of the OPRF key of a manifest, if it has one. */
+  receiveShare({ manifest, shares, secrets }: Generation, before?: Generation): void {
+    const { oprf } = manifest;
+    const index = manifest.indexOf(this.name);
+    if (!oprf || index < 0) return;
+    const folder = sharesBeside(this.path('keystore.json'));
+    const after = before?.manifest.oprf ?? undefined;
+    this.#operateIn(folder, () =>
+      writeShare(folder, oprf, this.name, shares![index]!, secrets[index]!, after),
+    );
+  }
+
+  /** Places a successor in the folder `successors`, which is the operator's consent. */
+  consentTo({ epoch, manifest }: Generation): void {
+    this.write(`successors/${epoch}.manifest.json`, manifestDocument(manifest));
+  }
+
+  /** Copies the signed reconfigurations that another node has. */
+  copyReconfigurations(from: SimulatedNode): void {
+    for (const epoch of from.computer.operate(() => epochsWith(from.path('successors'), 'succession'))) {
+      const name = `successors/${epoch}.succession.json`;
+      if (this.read(name) === null) this.write(name, from.read(name)!);
+    }
+  }
+
+  /** Returns a snapshot of the node's folder. */
+  backUp(): DiskDirectory {
+    return copyEntry(directoryAt(this.computer.disk, this.#folder));
+  }
+
+  /** Stops the node, and replaces everything that it has written by a backup, or by nothing. */
+  replaceDisk(backup?: DiskDirectory): void {
+    this.computer.crash('power');
+    const { disk } = this.computer;
+    const restored = backup && copyEntry(backup);
+    for (const name of WRITTEN_FOLDERS) setEntry(disk, this.path(name), restored?.entries.get(name));
+    syncEntry(disk);
+    this.statedLog = 'lost';
+  }
+
+  /**
+   * Starts a process in place of the present one, and waits as `openBank` does.
+   * @throws the errors of `openBank`; `BANK_CLOSED` if the process crashes first
+   */
+  async start(): Promise<BankHandle> {
+    this.computer.crash('kill');
+    const { process } = this.computer;
+    this.#equip(process);
+    const starting = new Promise<RunningBank>((resolve) => {
+      // A node imports its jobs while it starts, which takes real time.
+      const start = () => process.enter(() => RunningBank.start(this.#optionsFor(process)));
+      process.after(0, () => resolve(this.cluster.startWith(start)));
+    });
+    const bank = await awaitProcess(process, starting);
+    const handle = remoteHandle(process, bank);
+    this.running = bank;
+    this.handle = handle;
+    await awaitProcess(
+      process,
+      process.enter(() => bank.opened()),
+    );
+    return handle;
+  }
+
+  /** Creates a folder durably, and does an operator's work in it. */
+  #operateIn(folder: string, work: () => void): void {
+    this.computer.operate(() => {
+      makeDirectory(folder, 0o700);
+      work();
+    });
+  }
+
+  #equip(process: SimulatedProcess): void {
+    const { cluster } = this;
+    const { suite, machine, random } = cluster.options;
+    const corruption = {
+      adversaryOf: (bank: string) => cluster.nodes.get(bank)?.adversary ?? null,
+      now: () => cluster.scheduler.now,
+      random: random.fork(`attack ${this.name}`),
+    };
+    process.substitute(suiteLoader, async () => suite);
+    process.substitute(groupLoader, async () => suite.ristretto);
+    process.substitute(moduleImporter, async () => ({ machine }));
+    process.substitute(coreFactory, (options) => new CorruptibleBank(options, corruption));
+    process.substitute(keystores, () => async (file) => {
+      const { crypto: keyName } = readJson(file) as { crypto: string };
+      return new BankSecrets(cluster.keysOf(keyName).secrets);
+    });
+  }
+
+  #optionsFor(process: SimulatedProcess): OpenBankOptions {
+    const { name, cluster } = this;
+    const { records, rules, configOf, onLog, onError } = cluster.options;
+    const logAt = (level: keyof Logger) => (fields: LogFields, event: string) => {
+      if (!process.isAlive) return;
+      if (event === 'in service') this.statedLog = undefined;
+      outside(() => onLog?.(name, level, event, fields));
+    };
+    return {
+      config: this.path('node.json'),
+      rules,
+      records: records && !configOf(name).data ? (request) => this.#readIn(process, request) : undefined,
+      transport: cluster.network.transportOf(process),
+      writeAheadLog: this.statedLog,
+      logger: { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
+      onError: (error) => process.isAlive && outside(() => onError?.(name, error)),
+    };
+  }
+
+  /** Reads the test's records, and hands them to the process unless it has crashed. */
+  #readIn(process: SimulatedProcess, request: RecordsRequest): Promise<Rows> {
+    return new Promise((resolve) =>
+      process.after(0, () =>
+        process.scheduler.hold(async () => {
+          const reading = this.#read(request);
+          await reading.catch(() => {});
+          process.after(0, () => resolve(reading));
+        }),
+      ),
+    );
+  }
+
+  async #read(request: RecordsRequest): Promise<Rows> {
+    const { cluster, name, adversary } = this;
+    const { records, random } = cluster.options;
+    const rows = await collected(await records!(name, request));
+    if (!adversary?.records) return rows;
+    const { manifest } = cluster.generationAt(request.epoch);
+    const dataset = rows instanceof Dataset ? rows : Dataset.fromObjects(manifest.schema, rows);
+    const altered = adversary.records(dataset, {
+      index: manifest.indexOf(name),
+      accomplices: manifest.banks.flatMap(({ id }, bank) => (cluster.nodes.get(id)?.adversary ? [bank] : [])),
+      random: random.fork(`records ${request.epoch} ${name}`),
+      sharedRandom: random.fork(`accomplices ${request.epoch}`),
+      isPrivate: manifest.profile === 'private',
+    });
+    return checkedRecords(adversary, altered);
+  }
+}
+
+/** Reads a stream of rows to its end, because it may wait for the real computer. */
+async function collected(rows: Rows): Promise<RowInput<Schema>[] | Dataset> {
+  if (rows instanceof Dataset || Array.isArray(rows)) return rows;
+  const all = [];
+  for await (const row of rows) all.push(row);
+  return all;
+}
+
+/** The computers, the network and the manifests of one simulation. Its nodes are set up, but not started. */
+export class Cluster {
+  readonly scheduler: Scheduler;
+  readonly network: SimulatedNetwork;
+  /** The nodes of all banks that any manifest names. */
+  readonly nodes = new Map<string, SimulatedNode>();
+  /** The first manifest and its successors, whether or not they are in force yet. */
+  readonly generations: Generation[] = [];
+  /** The true time at the start of the simulation, in Unix milliseconds. */
+  clockOffset: number;
+  readonly #keys = new Map<string, BankKeys>();
+  #starting: Promise<unknown> | null = null;
+
+  constructor(readonly options: ClusterOptions) {
+    this.clockOffset = options.startTime;
+    const first = this.#deal(new Map(options.banks.map((bank) => [bank, `${bank}/0`])), 0);
+    this.scheduler = new Scheduler();
+    this.network = new SimulatedNetwork(this.scheduler, options.random.fork('network'));
+    this.#distribute(first);
+  }
+
+  /** Returns the manifest that is meant for an epoch. */
+  generationAt(epoch: number): Generation {
+    return this.generations.findLast((each) => each.epoch <= epoch)!;
+  }
+
+  keysOf(name: string): BankKeys {
+    const { keysOf, suite, random } = this.options;
+    if (!this.#keys.has(name))
+      this.#keys.set(name, keysOf?.(name) ?? drawKeys(suite.bls, random.fork(`keys ${name}`)));
+    return this.#keys.get(name)!;
+  }
+
+  /** Makes a successor of the latest manifest, sets up the joining banks, and gives out keys and shares. Nobody consents yet. */
+  prepareSuccessor({ add = [], remove = [], rotate = [] }: ManifestChange, epoch: number): Generation {
+    const before = this.generations.at(-1)!;
+    const keyNames = new Map(before.keyNames);
+    for (const bank of [...add, ...rotate]) keyNames.set(bank, `${bank}/${this.generations.length}`);
+    for (const bank of remove) keyNames.delete(bank);
+    const next = this.#deal(keyNames, epoch, before);
+    for (const bank of rotate)
+      this.nodes.get(bank)!.write(`successors/${epoch}.keystore.json`, { crypto: keyNames.get(bank) });
+    this.#distribute(next, before);
+    return next;
+  }
+
+  /** Stops time while a node starts. */
+  startWith(start: () => Promise<RunningBank>): Promise<RunningBank> {
+    const starting = this.scheduler.hold(start);
+    this.#starting = starting.catch(() => {});
+    return starting;
+  }
+
+  /** Switches all computers off. */
+  async close(): Promise<void> {
+    const computers = [...this.nodes.values()].map(({ computer }) => computer);
+    for (const computer of computers) computer.crash('kill');
+    await this.#starting;
+    await this.scheduler.close(bankError({ code: 'BANK_CLOSED' }, 'the test consortium is closed'));
+    for (const computer of computers) computer.close();
+  }
+
+  #deal(keyNames: ReadonlyMap<string, string>, epoch: number, before?: Generation): Generation {
+    const { terms, suite, random } = this.options;
+    const consortium = createConsortium({
+      ...terms,
+      name: 'test',
+      ids: [...keyNames.keys()],
+      faults: maxFaults(keyNames.size),
+      keys: [...keyNames.values()].map((name) => this.keysOf(name)),
+      suite,
+      random: random.fork(`manifest ${this.generations.length}`),
+      before,
+    });
+    return { ...consortium, epoch, keyNames };
+  }
+
+  #distribute(generation: Generation, before?: Generation): void {
+    this.generations.push(generation);
+    for (const [bank, keyName] of generation.keyNames) {
+      if (!this.nodes.has(bank)) this.nodes.set(bank, new SimulatedNode(this, bank, keyName));
+      this.nodes.get(bank)!.receiveShare(generation, before);
+    }
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Links between simulated computers, with the guarantees of `PeerTransport`: messages wait while a link is down, arrive
+ * in order, are lost with their sender, and may arrive again at a receiver that has restarted. Nothing is encrypted.
+ */
+
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import { equalBytes } from '../crypto/encoding/bytes.js';
+import {
+  LINK_REFUSALS,
+  type LinkStatus,
+  type Membership,
+  type PeerStatus,
+  type PeerTransport,
+  type TransportFactory,
+} from '../host/transport/types.js';
+import type { Random } from '../protocol/local/random.js';
+import type { SimulatedProcess } from './computer.js';
+import { outside, type Scheduler } from './scheduler.js';
+
+type Receive = Parameters<PeerTransport['start']>[0];
+
+/** A frame as its sender hands it to the links. `from` and `to` are indices in the manifest. */
+export interface SentFrame {
+  readonly manifest: Manifest;
+  readonly from: number;
+  readonly to: number;
+  readonly bytes: Uint8Array;
+}
+
+/** The time for which a receiver delays its acknowledgement. */
+const ACKNOWLEDGEMENT_MS = 50;
+const NO_TRAFFIC = { messages: 0, bytes: 0, framedBytes: 0 };
+const NO_REFUSALS = Object.fromEntries(Object.keys(LINK_REFUSALS).map((reason) => [reason, 0]));
+
+/** One direction of a link. */
+class Outbox {
+  /** The other end, while the link is up. */
+  peer: Endpoint | null = null;
+  readonly #queue: { readonly bytes: Uint8Array; readonly dueAt: number }[] = [];
+  #last: { readonly bytes: Uint8Array; readonly to: Endpoint; readonly at: number } | null = null;
+  #isScheduled = false;
+
+  constructor(
+    private readonly network: SimulatedNetwork,
+    private readonly from: number,
+  ) {}
+
+  get isBusy(): boolean {
+    return this.peer !== null && this.#queue.length > 0;
+  }
+
+  add(bytes: Uint8Array): void {
+    this.#queue.push({ bytes, dueAt: this.network.scheduler.now + this.network.latency() });
+    this.#schedule();
+  }
+
+  connect(peer: Endpoint | null): void {
+    const last = this.#last;
+    const isUnacknowledged = last && this.network.scheduler.now < last.at + ACKNOWLEDGEMENT_MS;
+    if (isUnacknowledged && !last.to.process.isAlive) this.#queue.unshift({ bytes: last.bytes, dueAt: 0 });
+    this.#last = null;
+    this.peer = peer;
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || !this.isBusy) return;
+    const { scheduler } = this.network;
+    this.#isScheduled = true;
+    scheduler.after(Math.max(0, this.#queue[0]!.dueAt - scheduler.now), () => {
+      this.#isScheduled = false;
+      const { peer } = this;
+      if (!peer?.receive) return;
+      const { bytes } = this.#queue.shift()!;
+      this.#last = { bytes, to: peer, at: scheduler.now };
+      this.#schedule();
+      peer.process.enter(() => peer.receive!(this.from, bytes));
+    });
+  }
+}
+
+/** The links of one process under one manifest. */
+class Endpoint implements PeerTransport {
+  receive: Receive | null = null;
+  readonly outboxes: readonly Outbox[];
+  readonly #index: number;
+
+  constructor(
+    private readonly network: SimulatedNetwork,
+    readonly process: SimulatedProcess,
+    readonly membership: Membership,
+  ) {
+    this.#index = membership.manifest.indexOf(membership.bank);
+    this.outboxes = membership.manifest.banks.map(() => new Outbox(network, this.#index));
+  }
+
+  async start(receive: Receive): Promise<void> {
+    if (!this.process.isAlive) return;
+    this.receive = receive;
+    this.process.onCrash.add(() => this.#leave());
+    this.network.add(this);
+  }
+
+  send(to: number, bytes: Uint8Array): void {
+    if (!this.process.isAlive) return;
+    outside(() => this.network.onSend({ manifest: this.membership.manifest, from: this.#index, to, bytes }));
+    this.outboxes[to]!.add(bytes);
+  }
+
+  async stop(): Promise<void> {
+    this.receive = null;
+    while (this.outboxes.some(({ isBusy, peer }) => isBusy && peer!.receive))
+      await new Promise<void>((resolve) => this.process.after(ACKNOWLEDGEMENT_MS, resolve));
+    this.#leave();
+  }
+
+  /** Reports which links are up. Traffic is not counted. */
+  status(): LinkStatus {
+    const peers = this.membership.manifest.banks.map(
+      ({ id: bank }, index): PeerStatus => ({
+        bank,
+        index,
+        address: bank,
+        state: this.outboxes[index]!.peer ? 'up' : 'down',
+        since: 0,
+        reason: null,
+        connects: 0,
+        queuedMessages: 0,
+        queuedBytes: 0,
+        dropped: 0,
+        sent: NO_TRAFFIC,
+        received: NO_TRAFFIC,
+      }),
+    );
+    peers.splice(this.#index, 1);
+    return { listening: null, handshakes: 0, peers, refusals: NO_REFUSALS as LinkStatus['refusals'] };
+  }
+
+  /** Brings each link up or down, and tells the process. */
+  relink(peerOf: (bank: string) => Endpoint | null): void {
+    const { manifest, onEvent } = this.membership;
+    for (const [index, { id: bank }] of manifest.banks.entries()) {
+      const peer = peerOf(bank);
+      const outbox = this.outboxes[index]!;
+      if (peer === outbox.peer) continue;
+      if (index !== this.#index)
+        this.process.after(0, () => {
+          if (this.receive)
+            onEvent?.(peer ? { type: 'up', bank, address: bank } : { type: 'down', bank, reason: 'closed' });
+        });
+      outbox.connect(peer);
+    }
+  }
+
+  #leave(): void {
+    this.receive = null;
+    this.relink(() => null);
+    this.network.remove(this);
+  }
+}
+
+const pairOf = (one: string, other: string): string => JSON.stringify([one, other].sort());
+
+/** The network between all computers of a simulation. */
+export class SimulatedNetwork {
+  /** The longest time that a message takes over a link that is up. */
+  maxLatencyMs = 20;
+  /** Receives every frame when it is sent, whether or not it arrives. */
+  onSend: (frame: SentFrame) => void = () => {};
+  readonly #endpoints = new Set<Endpoint>();
+  readonly #cuts = new Set<string>();
+
+  constructor(
+    readonly scheduler: Scheduler,
+    private readonly random: Random,
+  ) {}
+
+  transportOf(process: SimulatedProcess): TransportFactory {
+    return { links: (membership) => new Endpoint(this, process, membership) };
+  }
+
+  /** Cuts or restores the link between two banks, in both directions. */
+  setCut(one: string, other: string, isCut: boolean): void {
+    if (isCut && one !== other) this.#cuts.add(pairOf(one, other));
+    else this.#cuts.delete(pairOf(one, other));
+    this.#relink();
+  }
+
+  /** Restores all links. */
+  heal(): void {
+    this.#cuts.clear();
+    this.#relink();
+  }
+
+  latency(): number {
+    return 1 + this.random.int(this.maxLatencyMs);
+  }
+
+  add(endpoint: Endpoint): void {
+    this.#endpoints.add(endpoint);
+    this.scheduler.after(this.latency(), () => this.#relink());
+  }
+
+  remove(endpoint: Endpoint): void {
+    this.#endpoints.delete(endpoint);
+    this.#relink();
+  }
+
+  #relink(): void {
+    const endpoints = [...this.#endpoints];
+    for (const endpoint of endpoints) {
+      const reachable = endpoints.filter(({ membership }) => this.#canLink(endpoint.membership, membership));
+      endpoint.relink((bank) => reachable.find(({ membership }) => membership.bank === bank) ?? null);
+    }
+  }
+
+  #canLink(one: Membership, other: Membership): boolean {
+    if (one.dial === false && other.dial === false) return false;
+    if (this.#cuts.has(pairOf(one.bank, other.bank))) return false;
+    return equalBytes(one.manifest.consortiumId, other.manifest.consortiumId);
+  }
+}

@@ -1,0 +1,343 @@
+import { loadSuite } from '../consortium/manifest/load-suite.js';
+import { oprfLimitsFor } from '../consortium/manifest/profile.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
+import { Dataset } from '../data/records/dataset.js';
+import type { Schema } from '../data/schema/schema-types.js';
+import { loadSqlite } from '../host/storage/sqlite.js';
+import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
+import { expectCanSucceed } from '../node/jobs/registry.js';
+import { epochFolder } from '../node/ledger/files.js';
+import { memoisedSuite } from '../protocol/local/memoised-suite.js';
+import { Random } from '../protocol/local/random.js';
+import { OPRF_STRATEGIES, resolveAdversary } from '../sim/adversaries/adversaries.js';
+import type { Adversary } from '../sim/adversaries/adversary.js';
+import { expectBankNames } from '../sim/simulate/test-manifest.js';
+import { Cluster, type ClusterOptions, type ManifestChange, type SimulatedNode } from './cluster.js';
+import type { TestConsortium, TestConsortiumOptions } from './types.js';
+
+/** The errors of a test consortium. */
+export type TestConsortiumError =
+  /** The banks of a test consortium did not finish in time. `problems` has the reasons that each bank gives. */
+  { readonly code: 'TEST_STALLED'; readonly problems: Readonly<Record<string, readonly string[]>> };
+
+const START_TIME = Date.UTC(2030, 0, 1);
+/** The size of the table for which the OPRF budget is made. */
+const BUDGETED_RECORDS = 100_000;
+/** The time after which the consortium gives up waiting for the banks, in Δ. */
+const PATIENCE = 300;
+/** The interval at which it looks at the banks meanwhile. */
+const POLL_MS = 50;
+
+/**
+ * Starts a consortium inside this process, for testing a service that uses `openBank`. Each bank runs the real node with
+ * real cryptography, but it writes no file, opens no port and waits for no real timer. The same calls with the same seed
+ * give the same seals, as long as the test waits for nothing else while the clock moves.
+ *
+ * All keys follow from the seed, so the manifest is marked as a dry run. Computing takes no virtual time. There is no
+ * operator's page, hardware token or proof.
+ *
+ * @throws `OPTION_INVALID`, `SQLITE_PACKAGE_MISSING`, or the errors of `openBank`
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { createTestConsortium } from 'concordat/testing';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts',
+ *   version: 1,
+ *   key: ['account'],
+ *   absence: 'vote',
+ *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const consortium = await createTestConsortium({
+ *   schema,
+ *   banks: ['north', 'south', 'east', 'west'],
+ *   records: [{ account: 1, balance: '12.50' }],
+ * });
+ * consortium.crash('west');
+ * const { rows } = await consortium.runEpoch();
+ * for await (const row of rows) {
+ *   console.log(row); // { account: 1n, balance: '12.50' }
+ * }
+ * await consortium.close();
+ * ```
+ * @category Testing
+ * @experimental
+ */
+export async function createTestConsortium<S extends Schema = Schema, const Name extends string = string>(
+  options: TestConsortiumOptions<S, Name>,
+): Promise<TestConsortium<S, Name>> {
+  const consortium = new RunningConsortium(
+    await clusterOptionsOf(options as unknown as TestConsortiumOptions),
+  );
+  try {
+    await consortium.start();
+  } catch (error) {
+    await consortium.close();
+    throw error;
+  }
+  // The manifest has the caller's schema and names, which the compiler cannot see.
+  return consortium as unknown as TestConsortium<S, Name>;
+}
+
+async function clusterOptionsOf(
+  options: TestConsortiumOptions & Pick<ClusterOptions, 'machine'>,
+): Promise<ClusterOptions> {
+  expectKnownOptions(options, {
+    banks: true,
+    schema: true,
+    records: true,
+    profile: true,
+    parameters: true,
+    rules: true,
+    machine: true,
+    config: true,
+    logger: true,
+    onError: true,
+    seed: true,
+  });
+  const {
+    banks,
+    schema,
+    profile = 'shared',
+    parameters = {},
+    rules,
+    machine,
+    config = {},
+    logger,
+    onError,
+    seed = 1,
+  } = options;
+  expectBankNames(banks);
+  expectKnownOptions(config, {
+    epochs: true,
+    keepEpochs: true,
+    keepResults: true,
+    stopMs: true,
+    unmaskedBreaks: true,
+  });
+  integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
+  if (schema !== undefined && !ArrayBuffer.isView(schema?.digest))
+    optionError('schema', 'must come from defineSchema or parseSchema');
+  if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
+  loadSqlite();
+  return {
+    banks,
+    terms: { schema, parameters, oprf: profile === 'private' ? oprfLimitsFor(BUDGETED_RECORDS) : undefined },
+    records: recordsOf(options),
+    suite: memoisedSuite(await loadSuite({ profile })),
+    random: new Random(seed),
+    startTime: START_TIME,
+    configOf: () => (machine ? config : { ...config, replication: {} }),
+    rules,
+    machine,
+    onLog: (bank, level, event, fields) => logger?.[level]({ bank, ...fields }, event),
+    onError: (bank, error) => onError?.(error, bank),
+  };
+}
+
+/** Turns each form of the option `records` into one function. */
+function recordsOf({ records, schema, banks }: TestConsortiumOptions): ClusterOptions['records'] {
+  if (Boolean(records) !== Boolean(schema)) optionError('records', 'and schema must be given together');
+  if (!records || typeof records === 'function') return records;
+  const isTable = (rows: unknown): rows is Dataset | never[] =>
+    Array.isArray(rows) || rows instanceof Dataset;
+  if (isTable(records)) return () => records;
+  const ownOf = (bank: string) => {
+    const own = (records as Record<string, unknown>)[bank];
+    if (typeof own === 'function') return own;
+    return isTable(own) ? () => own : optionError('records', `has no array, Dataset or function for ${bank}`);
+  };
+  for (const bank of banks) ownOf(bank);
+  return (bank, request) => ownOf(bank)(request);
+}
+
+const statusOf = ({ handle }: SimulatedNode) => handle!.status();
+
+/** The implementation of {@link TestConsortium}. */
+class RunningConsortium implements TestConsortium {
+  readonly banks: Record<string, BankHandle> = {};
+  readonly clock: TestConsortium['clock'];
+  readonly #cluster: Cluster;
+  /** The message of each bank's last error in the background. */
+  readonly #lastErrors = new Map<string, string>();
+  #closing: Promise<void> | null = null;
+
+  constructor(options: ClusterOptions) {
+    const onError = (bank: string, error: Error): void => {
+      this.#lastErrors.set(bank, error.message);
+      options.onError?.(bank, error);
+    };
+    const cluster = new Cluster({ ...options, onError });
+    const { scheduler } = cluster;
+    this.#cluster = cluster;
+    this.clock = {
+      get now() {
+        return new Date(cluster.clockOffset + scheduler.now);
+      },
+      async advance(milliseconds) {
+        integerOption('milliseconds', milliseconds, 0, Number.MAX_SAFE_INTEGER);
+        await scheduler.advance(milliseconds);
+      },
+      set(time) {
+        if (!(time instanceof Date && time.getTime() > 0)) optionError('time', 'is not a Date after 1970');
+        cluster.clockOffset = time.getTime() - scheduler.now;
+        for (const { computer } of cluster.nodes.values()) computer.clockOffset = cluster.clockOffset;
+      },
+    };
+  }
+
+  /** Starts all banks, and waits until they are linked. */
+  async start(): Promise<void> {
+    const { banks } = this.#cluster.options;
+    for (const bank of banks) await this.restart(bank);
+  }
+
+  async runEpoch(): Promise<CompleteEpoch> {
+    const epoch = this.#nextEpoch;
+    const stateAt = (node: SimulatedNode): string | undefined =>
+      JSON.parse(node.read(`${epochFolder('results', epoch)}/epoch.json`) ?? '{}').state;
+    const asked = new Set<BankHandle | null>();
+    const first = await this.#until(`epoch ${epoch} has no result`, async () => {
+      // A bank that is behind would request an earlier epoch, so it is asked once it has caught up.
+      for (const node of this.#running.filter(({ handle }) => !asked.has(handle))) {
+        if (statusOf(node).epoch !== epoch) continue;
+        asked.add(node.handle);
+        await node.handle!.requestEpoch();
+      }
+      const complete = this.#honest.find((node) => stateAt(node) === 'complete');
+      return complete && this.#honestPeersOf(complete).every(stateAt) && complete;
+    });
+    return (await first.handle!.results({ after: epoch - 1 }).next()).value as CompleteEpoch;
+  }
+
+  crash(bank: string): void {
+    this.#nodeOf(bank).computer.crash('power');
+  }
+
+  async restart(bank: string, options: { readonly loseDisk?: boolean } = {}): Promise<BankHandle> {
+    expectKnownOptions(options, { loseDisk: true });
+    const { scheduler, network } = this.#cluster;
+    const node = this.#nodeOf(bank);
+    if (options.loseDisk) node.replaceDisk();
+    this.banks[bank] = await node.start();
+    // The links come up within this time.
+    await scheduler.advance(network.maxLatencyMs);
+    return this.banks[bank];
+  }
+
+  cut(bank: string, other?: string): void {
+    const { name } = this.#nodeOf(bank);
+    const others = other === undefined ? this.#cluster.nodes.values() : [this.#nodeOf(other)];
+    for (const each of others) this.#cluster.network.setCut(name, each.name, true);
+  }
+
+  heal(): void {
+    this.#cluster.network.heal();
+  }
+
+  makeByzantine(bank: string, strategy: string | Adversary): void {
+    const adversary = resolveAdversary(strategy);
+    if (adversary.core || adversary.claims || OPRF_STRATEGIES.includes(adversary.name))
+      optionError(
+        'adversary',
+        `"${adversary.name}" replaces parts of a bank, which only simulate of concordat/sim can do`,
+      );
+    this.#nodeOf(bank).adversary = adversary;
+  }
+
+  async changeManifest(change: ManifestChange): Promise<void> {
+    const cluster = this.#cluster;
+    const inForce = cluster.generations.at(-1)!;
+    const epoch = cluster.options.records ? this.#nextEpoch : inForce.epoch + 1;
+    expectKnownOptions(change, { add: true, remove: true, rotate: true });
+    expectCanSucceed(inForce.manifest.schema);
+    const { add = [], remove = [], rotate = [] } = change;
+    for (const [option, names] of Object.entries({ add, remove, rotate }))
+      if (!Array.isArray(names)) optionError(option, 'is not a list of names');
+    for (const bank of add)
+      if (cluster.nodes.has(bank)) optionError('add', `names ${bank}, which is not new`);
+    for (const bank of [...remove, ...rotate])
+      if (!inForce.keyNames.has(bank)) optionError('bank', `${bank} is not in the manifest`);
+    if (epoch <= inForce.epoch)
+      optionError('change', 'needs a sealed epoch under the present manifest: call runEpoch first');
+
+    const next = cluster.prepareSuccessor(change, epoch);
+    for (const bank of inForce.keyNames.keys()) this.#nodeOf(bank).consentTo(next);
+    const hasSwitched = (node: SimulatedNode): boolean =>
+      statusOf(node).consortiumId === toHex(next.manifest.consortiumId);
+    const first = await this.#until('the new manifest is not in force', () => this.#honest.find(hasSwitched));
+    for (const bank of add) {
+      this.#nodeOf(bank).copyReconfigurations(first);
+      await this.restart(bank);
+    }
+    // The other banks switch within a round of messages.
+    await cluster.scheduler.advance(2 * next.manifest.parameters.delta);
+  }
+
+  close(): Promise<void> {
+    // Closing the banks first ends a service's loop over results without an error.
+    this.#closing ??= Promise.all(this.#running.map(({ handle }) => handle!.close({ force: true }))).then(
+      () => this.#cluster.close(),
+    );
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #started(): SimulatedNode[] {
+    return [...this.#cluster.nodes.values()].filter(({ handle }) => handle);
+  }
+
+  get #running(): SimulatedNode[] {
+    return this.#started.filter(({ isRunning }) => isRunning);
+  }
+
+  get #honest(): SimulatedNode[] {
+    return this.#running.filter(({ adversary }) => !adversary);
+  }
+
+  /** The first epoch that no bank knows to be sealed. */
+  get #nextEpoch(): number {
+    return Math.max(...this.#started.map((node) => statusOf(node).epoch));
+  }
+
+  #honestPeersOf(node: SimulatedNode): SimulatedNode[] {
+    const { linked } = statusOf(node);
+    return this.#honest.filter(({ name }) => linked.includes(name));
+  }
+
+  #nodeOf(bank: string): SimulatedNode {
+    const { nodes } = this.#cluster;
+    return nodes.get(bank) ?? optionError('bank', `${bank} is not one of ${[...nodes.keys()].join(', ')}`);
+  }
+
+  /** Lets time pass until `find` returns something. */
+  async #until<T>(
+    failure: string,
+    find: () => T | false | undefined | Promise<T | false | undefined>,
+  ): Promise<T> {
+    const { scheduler, generations } = this.#cluster;
+    const limitMs = PATIENCE * generations[0]!.manifest.parameters.delta;
+    this.#lastErrors.clear();
+    for (let waited = 0; waited < limitMs; waited += POLL_MS) {
+      const found = await find();
+      if (found) return found;
+      await scheduler.advance(POLL_MS);
+    }
+    const problemsOf = (node: SimulatedNode) =>
+      statusOf(node).problems.concat(this.#lastErrors.get(node.name) ?? []);
+    const problems = Object.fromEntries(this.#started.map((node) => [node.name, problemsOf(node)]));
+    const lines = Object.entries(problems).map(
+      ([bank, reasons]) => `\n${bank}: ${reasons.join('; ') || 'it reports no problem'}`,
+    );
+    throw new ConcordatError<TestConsortiumError>(
+      { code: 'TEST_STALLED', problems },
+      `${failure} after ${limitMs / 1000} s of virtual time${lines.join('')}`,
+    );
+  }
+}

@@ -1,0 +1,105 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/** The public types of `createTestConsortium`. */
+
+import type { Profile, ProtocolParameters } from '../consortium/manifest/parameters.js';
+import type { Schema } from '../data/schema/schema-types.js';
+import type { BankConfig } from '../node/bank/bank-config.js';
+import type { BankHandle, CompleteEpoch, OpenBankOptions, OwnRecords } from '../node/bank/types.js';
+import type { Logger } from '../node/service/logger.js';
+import type { RecordsRequest } from '../node/service/records-function.js';
+import type { StateMachine } from '../replication/core/operations/state-machine.js';
+import type { AdversaryName } from '../sim/adversaries/adversaries.js';
+import type { Adversary } from '../sim/adversaries/adversary.js';
+import type { ManifestChange } from './cluster.js';
+
+/**
+ * The options of {@link createTestConsortium}. `S` is the schema, and `Name` the union of the banks' names.
+ * @category Testing
+ * @experimental
+ */
+export interface TestConsortiumOptions<S extends Schema = Schema, Name extends string = string> {
+  /** The names of the banks. The manifest tolerates ⌊(n − 1)/3⌋ Byzantine ones. */
+  readonly banks: readonly Name[];
+  /** The schema of the records. Leave it out if the banks only run the log or take decisions. */
+  readonly schema?: S | undefined;
+  /**
+   * The records, which a schema requires: an array that all banks hold; an object with each bank's array, or with its
+   * `records` function of `openBank`; or one function for all banks. They are read again for each epoch, so a test may
+   * change them. The clock stands still while a function works, unless the function waits for `clock.advance`.
+   */
+  readonly records?:
+    | NoInfer<OwnRecords<S>>
+    | NoInfer<Readonly<Record<Name, OwnRecords<S> | OpenBankOptions<S>['records']>>>
+    | NoInfer<(bank: string, request: RecordsRequest) => OwnRecords<S> | PromiseLike<OwnRecords<S>>>
+    | undefined;
+  /** The profile, `shared` by default. Under `private`, the OPRF budget is that of 100,000 records. */
+  readonly profile?: Profile | undefined;
+  /** The parameters of the manifest. Omitted ones have their defaults. */
+  readonly parameters?: Partial<ProtocolParameters> | undefined;
+  /** Custom rules for disputed keys, as `openBank` takes them. */
+  readonly rules?: OpenBankOptions<S>['rules'];
+  /** The state machine of the replicated log. Without it the banks only take decisions. */
+  readonly machine?: StateMachine | undefined;
+  /** Settings of every bank's `node.json`. */
+  readonly config?:
+    | Pick<BankConfig, 'epochs' | 'keepEpochs' | 'keepResults' | 'stopMs' | 'unmaskedBreaks'>
+    | undefined;
+  /** Receives the logs of all banks. Each line has the field `bank`. */
+  readonly logger?: Logger | undefined;
+  /** Receives what `onError` of `openBank` would, with the bank's name. */
+  readonly onError?: ((error: Error, bank: string) => void) | undefined;
+  /** Decides the keys, the delays of messages, and the writes that a crash loses. The default is 1. */
+  readonly seed?: number | undefined;
+}
+
+/**
+ * Running banks on simulated computers, as {@link createTestConsortium} returns them. A method that is given the name of
+ * an unknown bank throws `OPTION_INVALID`.
+ * @category Testing
+ * @experimental
+ */
+export interface TestConsortium<S extends Schema = Schema, Name extends string = string>
+  extends AsyncDisposable {
+  /** The handle of each bank, as `openBank` returns it. A restart replaces the bank's handle. */
+  readonly banks: Readonly<Record<Name, BankHandle<S>> & Record<string, BankHandle<S>>>;
+  /** The virtual clock. It moves only while the test waits for a bank or for the consortium, and then as fast as it can. */
+  readonly clock: {
+    /** The banks' time of day. It starts at 2030-01-01T00:00:00Z. */
+    readonly now: Date;
+    /** Lets this many milliseconds pass. The banks work through all of them, so use `set` to skip hours. */
+    advance(milliseconds: number): Promise<void>;
+    /** Sets the time of day at once. Scheduled epochs become due, but no timeout expires. */
+    set(time: Date): void;
+  };
+  /**
+   * Requests an epoch at every running bank, and returns the result of an honest one. Honest banks that are linked to
+   * that one have the result by then too.
+   * @throws `TEST_STALLED` with each bank's problems, if that takes more than 300Δ of virtual time
+   */
+  runEpoch(): Promise<CompleteEpoch<S>>;
+  /** Cuts a bank's power. Writes that were not synced may be lost, and calls on its handle reject with `BANK_CLOSED`. */
+  crash(bank: string): void;
+  /**
+   * Starts a bank again from its disk, and returns its new handle. A bank that still runs is killed first. With
+   * `loseDisk` it keeps only its keys and configuration, and starts as with `--log lost`.
+   * @throws the errors of `openBank`
+   */
+  restart(bank: string, options?: { readonly loseDisk?: boolean }): Promise<BankHandle<S>>;
+  /** Cuts the link between two banks or, without `other`, all links of one. Messages wait at their senders. */
+  cut(bank: string, other?: string): void;
+  /** Restores all links. */
+  heal(): void;
+  /**
+   * Lets a bank attack the epochs from now on, with a strategy of `concordat/sim`. It stays honest in the OPRF and the other jobs.
+   * @throws `ADVERSARY_UNKNOWN`; `OPTION_INVALID` for the few built-in strategies that only `simulate` can run
+   */
+  makeByzantine(bank: string, adversary: AdversaryName | Adversary): void;
+  /**
+   * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
+   * consortium with a table must have sealed an epoch under its present manifest.
+   * @throws `TEST_STALLED`, `OPTION_INVALID`
+   */
+  changeManifest(change: ManifestChange): Promise<void>;
+  /** Closes all banks, and frees their memory. `await using` calls it. */
+  close(): Promise<void>;
+}
