@@ -19,7 +19,7 @@ export interface Verdict {
 /** A family of scenarios. A scenario is plain data, so that a failing one can be printed and run again. */
 export interface Campaign<Scenario> {
   draw(seed: number): Scenario;
-  run(scenario: Scenario): Verdict;
+  run(scenario: Scenario): Verdict | Promise<Verdict>;
   /** Yields slightly simpler scenarios, the largest simplification first. */
   smaller(scenario: Scenario): Iterable<Scenario>;
   /** The number of runs that shrinking one failure may take. */
@@ -66,12 +66,12 @@ export class CampaignRunner<Scenario> {
     private readonly print: (line: string) => void,
   ) {}
 
-  runSeed(seed: number): void {
-    this.#run(this.campaign.draw(seed), `${this.command} --seeds ${seed}`);
+  runSeed(seed: number): Promise<void> {
+    return this.#run(this.campaign.draw(seed), `${this.command} --seeds ${seed}`);
   }
 
-  runScenario(scenario: Scenario): void {
-    this.#run(scenario, this.#commandFor(scenario));
+  runScenario(scenario: Scenario): Promise<void> {
+    return this.#run(scenario, this.#commandFor(scenario));
   }
 
   /** Prints the coverage and the totals. Returns true if no run failed and the coverage suffices. */
@@ -102,9 +102,9 @@ export class CampaignRunner<Scenario> {
     return this.#failures === 0 && shortfalls.length === 0;
   }
 
-  #run(scenario: Scenario, command: string): void {
+  async #run(scenario: Scenario, command: string): Promise<void> {
     const { campaign } = this;
-    const { violations, coverage, strategies = [], acted } = campaign.run(scenario);
+    const { violations, coverage, strategies = [], acted } = await campaign.run(scenario);
     this.#runs++;
     for (const [situation, occurred] of Object.entries(coverage)) this.#coverage.count(situation, occurred);
     for (const name of strategies) this.#strategies.count(name, acted?.has(name) ?? false);
@@ -114,9 +114,9 @@ export class CampaignRunner<Scenario> {
     this.#failures++;
     this.print(`\n${command}`);
     for (const violation of violations.slice(0, 10)) this.print(`  # ${violation}`);
-    const violationsOf = (each: Scenario): readonly string[] => campaign.run(each).violations;
-    const smallest = shrink(scenario, violationsOf, campaign.smaller, campaign.maxShrinkRuns);
-    this.print(`  # the smallest similar scenario fails with ${violationsOf(smallest)[0]}`);
+    const violationsOf = async (each: Scenario) => (await campaign.run(each)).violations;
+    const smallest = await shrink(scenario, violationsOf, campaign.smaller, campaign.maxShrinkRuns);
+    this.print(`  # the smallest similar scenario fails with ${(await violationsOf(smallest))[0]}`);
     this.print(this.#commandFor(smallest));
   }
 

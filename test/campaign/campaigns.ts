@@ -22,6 +22,9 @@ import {
   type MatchingScenario,
   smallerMatchingScenarios,
 } from './matching/scenario.js';
+import { loadCryptography } from './nodes/cryptography.js';
+import { MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
+import { drawNodeScenario, type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -34,6 +37,7 @@ import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 /** Creates each campaign, by the name that `npm run campaign` takes. */
 export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promise<Campaign<unknown>>>> = {
   epochs,
+  nodes,
   consensus,
   decisions,
   barrier,
@@ -95,6 +99,18 @@ async function epochs(): Promise<Campaign<Scenario>> {
       ...MIN_BASE_COVERAGE,
     },
     variants: { names: VARIANTS, of: variantOf },
+  };
+}
+
+/** Whole nodes on simulated computers, with simulated signatures. */
+async function nodes(): Promise<Campaign<NodeScenario>> {
+  const cryptography = await loadCryptography();
+  return {
+    draw: drawNodeScenario,
+    run: (scenario) => runNodes(scenario, cryptography),
+    smaller: smallerNodeScenarios,
+    maxShrinkRuns: 15,
+    minCoverage: MIN_NODE_COVERAGE,
   };
 }
 

@@ -49,14 +49,14 @@ const { name, first, last, minutes, scenario } = options;
 const runner = new CampaignRunner(await CAMPAIGNS[name]!(), `npm run campaign -- ${name}`, console.log);
 const started = performance.now();
 
-if (scenario) runner.runScenario(scenario);
+if (scenario) await runner.runScenario(scenario);
 else
   for (let seed = first; seed <= last; seed++) {
     if (performance.now() - started > minutes * 60_000) {
       console.log(`out of time at seed ${seed}`);
       break;
     }
-    runner.runSeed(seed);
+    await runner.runSeed(seed);
   }
 console.log(`took ${((performance.now() - started) / 1000).toFixed(0)} s`);
 process.exitCode = runner.finish() ? 0 : 1;

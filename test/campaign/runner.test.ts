@@ -14,36 +14,36 @@ const NUMBERS: Campaign<number> = {
   variants: { names: ['even', 'odd'], of: (n) => (n % 2 === 0 ? 'even' : 'odd') },
 };
 
-function run(seeds: readonly number[]): { passed: boolean; lines: string[] } {
+async function run(seeds: readonly number[]): Promise<{ passed: boolean; lines: string[] }> {
   const lines: string[] = [];
   const runner = new CampaignRunner(NUMBERS, 'campaign', (line) => lines.push(line.trim()));
-  for (const seed of seeds) runner.runSeed(seed);
+  for (const seed of seeds) await runner.runSeed(seed);
   return { passed: runner.finish(), lines };
 }
 
 describe('the campaign runner', () => {
-  it('passes when no run fails and the coverage suffices', () => {
-    const { passed, lines } = run(Array.from({ length: 500 }, (_, i) => i));
+  it('passes when no run fails and the coverage suffices', async () => {
+    const { passed, lines } = await run(Array.from({ length: 500 }, (_, i) => i));
     expect(lines.at(-1)).toBe('500 passed, 0 failed');
     expect(passed).toBe(true);
   });
 
-  it('prints commands that repeat a failure and its smallest form', () => {
-    const { passed, lines } = run([1, 1010]);
+  it('prints commands that repeat a failure and its smallest form', async () => {
+    const { passed, lines } = await run([1, 1010]);
     expect(lines).toContain('campaign --seeds 1010');
     expect(lines).toContain("campaign --scenario '1000'");
     expect(lines.at(-1)).toBe('1 passed, 1 failed');
     expect(passed).toBe(false);
   });
 
-  it('fails a long campaign in which a situation is too rare', () => {
-    const { passed, lines } = run(Array(100).fill(1));
+  it('fails a long campaign in which a situation is too rare', async () => {
+    const { passed, lines } = await run(Array(100).fill(1));
     expect(lines).toContain('with a view change: 0.0 %, which is too few');
     expect(passed).toBe(false);
   });
 
-  it('fails a long campaign that never draws a variant', () => {
-    const { passed, lines } = run(Array(500).fill(2));
+  it('fails a long campaign that never draws a variant', async () => {
+    const { passed, lines } = await run(Array(500).fill(2));
     expect(lines).toContain('variant odd: 0, which is too few');
     expect(passed).toBe(false);
   });

@@ -15,20 +15,20 @@ export const guaranteeOf = (violation: string): string => violation.split(':')[0
  * @param smaller yields slightly simpler scenarios, the largest simplification first
  * @returns the simplest failing scenario found, or `scenario` itself if it does not fail
  */
-export function shrink<S>(
+export async function shrink<S>(
   scenario: S,
-  violations: (scenario: S) => readonly string[],
+  violations: (scenario: S) => readonly string[] | Promise<readonly string[]>,
   smaller: (scenario: S) => Iterable<S>,
   mostRuns = MAX_RUNS,
-): S {
-  const wanted = new Set(violations(scenario).map(guaranteeOf));
+): Promise<S> {
+  const wanted = new Set((await violations(scenario)).map(guaranteeOf));
   let left = mostRuns;
-  const fails = (candidate: S): boolean =>
-    left-- > 0 && violations(candidate).some((violation) => wanted.has(guaranteeOf(violation)));
+  const fails = async (candidate: S): Promise<boolean> =>
+    left-- > 0 && (await violations(candidate)).some((violation) => wanted.has(guaranteeOf(violation)));
   for (let smallest = scenario; ; ) {
     let found: S | null = null;
     for (const candidate of smaller(smallest))
-      if (fails(candidate)) {
+      if (await fails(candidate)) {
         found = candidate;
         break;
       }

@@ -151,7 +151,7 @@ describe('agreement alone', () => {
     expect(drawn).toEqual(new Set(CONSENSUS_STRATEGIES));
   });
 
-  it('shrinks a failure to one that is no larger and fails alike', () => {
+  it('shrinks a failure to one that is no larger and fails alike', async () => {
     const impatient = new ConsensusCampaign(2000);
     const violations = (scenario: ConsensusScenario) => impatient.run(scenario).violations;
     const failing = {
@@ -159,7 +159,7 @@ describe('agreement alone', () => {
       duplicate: 0.1,
       partitions: [{ fromMs: 0, untilMs: 50, groups: [[2], [3]] }],
     };
-    const smallest = shrink(failing, violations, smallerConsensusScenarios, 6);
+    const smallest = await shrink(failing, violations, smallerConsensusScenarios, 6);
     expect(smallest).toEqual({ ...failing, duplicate: 0, partitions: [] });
   });
 });
@@ -245,8 +245,8 @@ describe('shrink', () => {
     partitions: [{ fromMs: 1, untilMs: 9, groups: [[0], [1, 2]] }],
   };
 
-  it('leaves only what the failure needs', () => {
-    const smallest = shrink(large, violations, smallerScenarios);
+  it('leaves only what the failure needs', async () => {
+    const smallest = await shrink(large, violations, smallerScenarios);
     expect(violations(smallest)).not.toEqual([]);
     const { banks, faults, epochs, records, byzantine, crashes, partitions, unstable, statistics } = smallest;
     expect({ banks, faults, epochs, records, partitions, unstable, statistics }).toEqual({
@@ -262,20 +262,20 @@ describe('shrink', () => {
     expect(crashes).toHaveLength(1);
   });
 
-  it('gives back a scenario that does not fail, and stops at its bound of runs', () => {
-    expect(shrink(large, () => [], smallerScenarios)).toBe(large);
+  it('gives back a scenario that does not fail, and stops at its bound of runs', async () => {
+    expect(await shrink(large, () => [], smallerScenarios)).toBe(large);
     let runs = 0;
     const counted = (scenario: Scenario): string[] => {
       runs++;
       return violations(scenario);
     };
-    shrink(large, counted, smallerScenarios, 5);
+    await shrink(large, counted, smallerScenarios, 5);
     expect(runs).toBeLessThanOrEqual(6);
   });
 
-  it('takes no other failure for the same', () => {
+  it('takes no other failure for the same', async () => {
     const other = (scenario: Scenario): string[] =>
       scenario === large ? ['agreement: lost'] : ['termination: stuck'];
-    expect(shrink(large, other, smallerScenarios)).toBe(large);
+    expect(await shrink(large, other, smallerScenarios)).toBe(large);
   });
 });

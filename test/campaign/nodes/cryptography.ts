@@ -1,0 +1,49 @@
+/** The keys and the simulated signatures of campaigns of nodes, which would otherwise spend most of their time on curves. */
+
+import { createHash } from 'node:crypto';
+import { defaultSuite, type Suite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { OUTPUT_LENGTH, PROOF_LENGTH, type Vrf } from '../../../src/crypto/hashes/vrf.js';
+import type { identity } from '../../../src/crypto/keys/identity.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { type BankKeys, drawKeys } from '../../../src/protocol/local/consortium.js';
+import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import type { ClusterOptions } from '../../../src/testing/cluster.js';
+import { simulatedSuite } from '../consensus/signatures.js';
+
+/** Returns the suite and the keys for one cluster. */
+export type Cryptography = () => Required<Pick<ClusterOptions, 'suite' | 'keysOf'>>;
+
+const digest = (outputLength: number, ...parts: Uint8Array[]): Uint8Array =>
+  new Uint8Array(createHash('shake256', { outputLength }).update(Buffer.concat(parts)).digest());
+
+/** Loads the backends. Commitments, dispersal and the OPRF stay real. */
+export async function loadCryptography(): Promise<Cryptography> {
+  const real = defaultSuite(await loadBls(), await loadRistretto());
+  const signatures = simulatedSuite(real.bls);
+  const vrfSecrets = new Map<string, Uint8Array>();
+  const vrf: Vrf = {
+    suite: real.vrf.suite,
+    publicKey: (secret) => real.vrf.publicKey(secret),
+    prove: (secret, alpha) => digest(PROOF_LENGTH, secret, alpha),
+    proofToHash: (proof) => digest(OUTPUT_LENGTH, proof),
+    verify: (key, alpha, proof) =>
+      equalBytes(proof, vrf.prove(vrfSecrets.get(toHex(key))!, alpha)) ? vrf.proofToHash(proof) : null,
+  };
+  const known = new Map<string, BankKeys>();
+  function keysOf(name: string): BankKeys {
+    if (known.has(name)) return known.get(name)!;
+    const keys = drawKeys(signatures.bls, new Random(name));
+    // The simulated verifiers look up the secret key that belongs to a public one.
+    (signatures.identity as typeof identity).publicKey(keys.secrets.identity);
+    vrfSecrets.set(toHex(keys.publicKeys.vrf), keys.secrets.vrf);
+    known.set(name, keys);
+    return keys;
+  }
+  return () => {
+    const suite: Suite = { ...memoisedSuite(real), ...signatures, vrf };
+    return { suite, keysOf };
+  };
+}

@@ -1,0 +1,122 @@
+/** Brings a scenario's faults upon a cluster, and does what the operations guides tell an operator to do, and no more. */
+
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
+import type { DiskDirectory } from '../../../src/testing/disk.js';
+import type { Fault, NodeScenario } from './scenario.js';
+
+export class Operator {
+  /** The types of the faults that have occurred. */
+  readonly occurred = new Set<Fault['type']>();
+  /** Called when a bank's disk has been replaced. */
+  onDiskReplaced = (_bank: string): void => {};
+  readonly #downUntil = new Map<SimulatedNode, number>();
+  readonly #starting = new Set<SimulatedNode>();
+  /** The faults that wait for a change to a disk, with the number of changes that are left until then. */
+  readonly #armed = new Map<Fault, number>();
+  #healAt = 0;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly scenario: NodeScenario,
+    private readonly violate: (violation: string) => void,
+  ) {}
+
+  /** Schedules the faults from now on. */
+  begin(): void {
+    const { scheduler, nodes } = this.cluster;
+    this.#healAt = scheduler.now + this.scenario.healMs;
+    for (const node of nodes.values()) node.computer.onDiskChange = () => this.#onDiskChange(node);
+    for (const fault of this.scenario.faults) {
+      let backup: DiskDirectory | undefined;
+      if (fault.type === 'restored-backup')
+        scheduler.after(fault.backupMs, () => {
+          backup = nodes.get(fault.bank)!.backUp();
+        });
+      scheduler.after(fault.atMs, () =>
+        'change' in fault ? this.#armed.set(fault, fault.change) : this.#strike(fault, backup),
+      );
+    }
+    scheduler.after(this.scenario.healMs, () => this.#armed.clear());
+  }
+
+  /** Starts each node that should run and does not. A joining bank starts once a member has the reconfiguration. */
+  supervise(): void {
+    const { scheduler, nodes, generations } = this.cluster;
+    const holds = (node: SimulatedNode, epoch: number) =>
+      node.read(`successors/${epoch}.succession.json`) !== null;
+    for (const node of nodes.values()) {
+      if (node.isRunning || this.#starting.has(node) || scheduler.now < (this.#downUntil.get(node) ?? 0))
+        continue;
+      if (!node.handle) {
+        const { epoch } = generations.find(({ keyNames }) => keyNames.has(node.name))!;
+        const member = [...nodes.values()].find((each) => holds(each, epoch));
+        if (member) node.copyReconfigurations(member);
+      }
+      const inForce = generations.findLast(({ epoch }) => epoch === 0 || holds(node, epoch))!;
+      if (inForce.keyNames.has(node.name)) void this.#start(node);
+    }
+  }
+
+  async #start(node: SimulatedNode): Promise<void> {
+    this.#starting.add(node);
+    try {
+      await node.start();
+    } catch (error) {
+      // A node need not start on a full disk.
+      const isExcused = isConcordatError(error, 'BANK_CLOSED') || node.computer.isDiskFull;
+      if (!isExcused) this.violate(`recovery: ${node.name} does not start: ${error}`);
+    }
+    this.#starting.delete(node);
+  }
+
+  #onDiskChange({ name }: SimulatedNode): void {
+    for (const [fault, left] of this.#armed) {
+      if (fault.bank !== name) continue;
+      this.#armed.set(fault, left - 1);
+      if (left === 1) this.#strike(fault);
+    }
+  }
+
+  #strike(fault: Fault, backup?: DiskDirectory): void {
+    const { scheduler, network, nodes } = this.cluster;
+    const node = nodes.get(fault.bank)!;
+    const { computer } = node;
+    const endAt = Math.min(scheduler.now + fault.forMs, this.#healAt);
+    const whileItLasts = (set: (isOn: boolean) => void): void => {
+      set(true);
+      scheduler.after(endAt - scheduler.now, () => set(false));
+    };
+    this.occurred.add(fault.type);
+    switch (fault.type) {
+      case 'full-disk':
+        whileItLasts((isOn) => {
+          computer.isDiskFull = isOn;
+        });
+        return;
+      case 'cut':
+        for (const other of fault.from) whileItLasts((isOn) => network.setCut(node.name, other, isOn));
+        return;
+      case 'clock-jump':
+        whileItLasts((isOn) => {
+          computer.clockOffset += isOn ? fault.byMs : -fault.byMs;
+        });
+        return;
+      case 'shutdown':
+        void node.handle?.close();
+        break;
+      case 'blackout':
+        // A joining bank is spared while it is being set up.
+        for (const each of nodes.values()) if (each.statedLog !== 'new') each.computer.crash('power');
+        break;
+      case 'lost-disk':
+      case 'restored-backup':
+        node.replaceDisk(backup);
+        this.onDiskReplaced(node.name);
+        break;
+      default:
+        computer.crash(fault.type);
+    }
+    this.#downUntil.set(node, endAt);
+  }
+}

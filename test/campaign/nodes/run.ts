@@ -1,0 +1,294 @@
+/**
+ * Runs whole nodes on simulated computers: the service, its jobs, their hosts and their stores. The checks see only what
+ * a user or a peer sees: messages, log events, and the answers of the banks' handles. Set `TRACE=1` to print the logs.
+ */
+
+import { oprfLimitsFor } from '../../../src/consortium/manifest/profile.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decodeFrame } from '../../../src/host/transport/channels.js';
+import type { LogFields } from '../../../src/node/service/logger.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
+import { type Verdict, violationOf } from '../campaign.js';
+import type { Cryptography } from './cryptography.js';
+import { Operator } from './operator.js';
+import { MACHINE, ReplicationClient } from './replication-client.js';
+import { DELTA, type NodeScenario, PERIOD_MS } from './scenario.js';
+import { csvOf, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
+
+/** The situations whose share the campaign reports, with the share that each must reach. */
+export const MIN_NODE_COVERAGE = {
+  'a killed process': 0.1,
+  'a power failure': 0.25,
+  'a power failure of all banks': 0.1,
+  'a torn log': 0.005,
+  'a write that found the disk full': 0.2,
+  'a lost disk': 0.1,
+  'a restored backup': 0.1,
+  'a skewed clock': 0.3,
+  'a change of manifest': 0.3,
+  'a fetched table': 0.2,
+};
+
+/** The interval at which operators and services act. */
+const POLL_MS = 500;
+/** The time after the faults within which everything must work again: runs time out, and skewed clocks meet. */
+const RECOVERY_MS = 240_000;
+/** The log events that no honest bank has, and those that it has only about a Byzantine peer. */
+const FAILURES = [
+  'failed',
+  'log stopped',
+  'result differs from the seal',
+  'decision contested',
+  'successor passed over',
+];
+const ACCUSATIONS = ['evidence', 'log evidence', 'vote changed'];
+
+class NodeSimulation {
+  readonly violations = new Set<string>();
+  readonly cluster: Cluster;
+  readonly #operator: Operator;
+  readonly #clients = new Map<SimulatedNode, ReplicationClient>();
+  readonly #events = new Set<string>();
+  /** The root of each sealed epoch. */
+  readonly #roots: unknown[] = [];
+  /** For each bank, the last epoch that it has sealed with rows as one of the inputs. */
+  readonly #included = new Map<string, number>();
+  /** For each bank, the epochs whose results it has written and not pruned. */
+  readonly #written = new Map<string, Set<number>>();
+  /** The version of the table in the banks' databases, if they are fed. */
+  #fedVersion = 0;
+  /** The epoch that all honest members must take part in after the faults, or a later one. */
+  #target = Number.POSITIVE_INFINITY;
+
+  constructor(
+    private readonly scenario: NodeScenario,
+    cryptography: Cryptography,
+  ) {
+    const { seed, banks, profile, hasStatistics, replicates, source, trigger, prunes } = scenario;
+    this.cluster = new Cluster({
+      ...cryptography(),
+      banks,
+      random: new Random(seed),
+      // The first scheduled time comes soon after the nodes have started.
+      startTime: Date.UTC(2030, 0, 1) - 1000,
+      terms: {
+        schema: SCHEMA,
+        parameters: { delta: DELTA, statistics: hasStatistics ? 'aggregate' : 'none' },
+        oprf: profile === 'private' ? oprfLimitsFor(100_000) : undefined,
+      },
+      configOf: () => ({
+        stopMs: PERIOD_MS,
+        ...(trigger === 'schedule' && { epochs: { cron: `*/${PERIOD_MS / 1000} * * * * *` } }),
+        ...(source === 'export' && { data: { source: 'exports/{epoch}.csv' } }),
+        ...(prunes && { keepResults: 2, keepEpochs: 2 }),
+      }),
+      records: (bank, { epoch }) => this.#tableAt(bank, epoch),
+      machine: replicates ? MACHINE : undefined,
+      onLog: (bank, _, event, fields) => this.#onLog(bank, event, fields),
+    });
+    this.#operator = new Operator(this.cluster, scenario, this.#violate);
+    this.#operator.onDiskReplaced = (bank) => {
+      this.#written.get(bank)!.clear();
+      this.#clients.get(this.cluster.nodes.get(bank)!)?.vote();
+    };
+  }
+
+  get coverage(): Record<keyof typeof MIN_NODE_COVERAGE, boolean> {
+    const { occurred } = this.#operator;
+    const events = this.#events;
+    return {
+      'a killed process': occurred.has('kill'),
+      'a power failure': occurred.has('power'),
+      'a power failure of all banks': occurred.has('blackout'),
+      'a torn log': events.has('incomplete record dropped'),
+      'a write that found the disk full': events.has('out of service') || events.has('results not written'),
+      'a lost disk': occurred.has('lost-disk'),
+      'a restored backup': occurred.has('restored-backup'),
+      'a skewed clock': occurred.has('clock-jump') || this.scenario.skewsMs.some((skew) => skew > DELTA),
+      'a change of manifest': events.has('manifest changed'),
+      'a fetched table': events.has('sealed table fetched'),
+    };
+  }
+
+  async run(): Promise<void> {
+    const { scenario, cluster } = this;
+    this.#setUp();
+    await Promise.all(scenario.banks.map((bank) => cluster.nodes.get(bank)!.start()));
+    this.#operator.begin();
+    if (scenario.replicates) this.#planCalls();
+    for (let time = 0; this.violations.size === 0; time += POLL_MS) {
+      if (time === scenario.healMs)
+        this.#target = Math.max(this.#roots.length, cluster.generations.at(-1)!.epoch);
+      const [unfinished] = time > scenario.healMs ? this.#unfinished() : ['the faults last'];
+      if (!unfinished) break;
+      if (time > scenario.healMs + RECOVERY_MS) this.#violate(`termination: ${unfinished}`);
+      this.#poll(time);
+      await cluster.scheduler.advance(POLL_MS);
+    }
+    // Without links no further epoch is sealed, and so no result is pruned while it is read.
+    for (const one of cluster.nodes.keys())
+      for (const other of cluster.nodes.keys()) cluster.network.setCut(one, other, true);
+    await cluster.scheduler.advance(POLL_MS);
+    for (const node of this.#honestMembers) if (this.violations.size === 0) await this.#checkResults(node);
+  }
+
+  readonly #violate = (violation: string): void => void this.violations.add(violation);
+
+  get #honestMembers(): SimulatedNode[] {
+    const { nodes, generations } = this.cluster;
+    return [...nodes.values()].filter(
+      ({ name, adversary }) => !adversary && generations.at(-1)!.keyNames.has(name),
+    );
+  }
+
+  #setUp(): void {
+    const { scenario, cluster } = this;
+    const { nodes, network, generations } = cluster;
+    for (const change of scenario.changes) {
+      const members = [...generations.at(-1)!.keyNames.keys()];
+      const next = cluster.prepareSuccessor(change, change.epoch);
+      for (const bank of members) nodes.get(bank)!.consentTo(next);
+    }
+    for (const [i, node] of [...nodes.values()].entries()) {
+      node.computer.clockOffset += scenario.skewsMs[i] ?? 0;
+      if (node.name === scenario.byzantine?.bank) node.adversary = adversaries[scenario.byzantine.strategy];
+      this.#written.set(node.name, new Set());
+    }
+    this.#export(0);
+    network.maxLatencyMs = scenario.maxLatencyMs;
+    const observers = new Map(
+      generations.map(({ manifest, keyNames }) => {
+        const checker = new EquivocationChecker({ ids: [...keyNames.keys()] }, (guarantee, what) =>
+          this.#violate(`${guarantee}: ${what}`),
+        );
+        return [toHex(manifest.consortiumId), { checker, read: createMessageReader(manifest.size) }];
+      }),
+    );
+    network.onSend = ({ manifest, from, bytes }) => {
+      const { channel, message } = decodeFrame(bytes);
+      if (channel !== 'epochs' || nodes.get(manifest.banks[from]!.id)!.adversary) return;
+      const { checker, read } = observers.get(toHex(manifest.consortiumId))!;
+      checker.onMessage(from, read(message)!);
+    };
+  }
+
+  /** Lets each bank vote once and submit once while the faults last, and one of them again afterwards. */
+  #planCalls(): void {
+    const { scheduler, nodes } = this.cluster;
+    const { seed, healMs } = this.scenario;
+    const random = new Random(seed).fork('calls');
+    for (const [i, node] of [...nodes.values()].entries()) {
+      const client = new ReplicationClient(node, this.#violate);
+      this.#clients.set(node, client);
+      scheduler.after(random.int(healMs), () => client.vote());
+      scheduler.after(random.int(healMs), () => client.submit(i));
+    }
+    scheduler.after(healMs, () => this.#clients.get(random.pick(this.#honestMembers))!.submit(nodes.size));
+  }
+
+  #tableAt(bank: string, epoch: number): Table {
+    const { source, mistaken } = this.scenario;
+    const table = tableOf(source === 'feed' ? this.#fedVersion : epoch);
+    return bank === mistaken && epoch === 1 ? table.with(1, { k: 1, v: -1 }) : table;
+  }
+
+  #export(epoch: number): void {
+    if (this.scenario.source !== 'export') return;
+    for (const node of this.cluster.nodes.values())
+      node.write(`exports/${epoch}.csv`, csvOf(this.#tableAt(node.name, epoch)));
+  }
+
+  #poll(time: number): void {
+    const { source, trigger, healMs } = this.scenario;
+    const isChanging = time === PERIOD_MS / 2;
+    if (isChanging) this.#fedVersion = 1;
+    this.#operator.supervise();
+    for (const node of this.cluster.nodes.values()) {
+      const { handle } = node;
+      if (handle?.status().state !== 'open') continue;
+      const at = new Date(node.computer.wallTime);
+      const changes = isChanging
+        ? [{ at, remove: { k: 2 } }, ...tableOf(1).map((upsert) => ({ at, upsert }))]
+        : [];
+      if (source === 'feed') handle.apply(changes, at);
+      const isDue = time % (time < healMs ? PERIOD_MS : PERIOD_MS / 2) === POLL_MS;
+      if (trigger === 'requests' && isDue) handle.requestEpoch().catch(() => {});
+      this.#clients.get(node)?.poll();
+    }
+    const lists = [...this.#clients.values()].map(({ list }) => list).sort((a, b) => b.length - a.length);
+    for (const list of lists) {
+      if (new Set(list).size < list.length) this.#violate(`log: an operation is executed twice in ${list}`);
+      if (list.some((byte, i) => byte !== lists[0]![i]))
+        this.#violate(`log: banks execute ${list} and ${lists[0]}`);
+    }
+  }
+
+  /** Yields what honest members have yet to achieve after the faults. */
+  *#unfinished(): Iterable<string> {
+    const confirmed = [...this.#clients.values()].flatMap((client) => client.confirmed);
+    for (const node of this.#honestMembers) {
+      const { name, handle } = node;
+      const client = this.#clients.get(node);
+      const status = handle?.status();
+      const epoch = this.#included.get(name) ?? -1;
+      if (status?.state !== 'open' || epoch < this.#target || !this.#written.get(name)!.has(epoch))
+        yield `${name} has no part in an epoch from ${this.#target} on, and is in ${status?.epoch}: ${status?.problems.join('; ')}`;
+      if (client && !(client.isDone && confirmed.every((byte) => client.list.includes(byte))))
+        yield `${name} has executed [${client.list}] of [${confirmed}], and its decision is ${client.outcome} (${client.lastError})`;
+    }
+  }
+
+  #onLog(bank: string, event: string, fields: LogFields): void {
+    const { scheduler, nodes } = this.cluster;
+    const text = () => `${bank} logs "${event}" ${JSON.stringify(fields)}`;
+    if (process.env.TRACE) console.log(scheduler.now, text());
+    if (nodes.get(bank)!.adversary) return;
+    const epoch = fields.epoch as number;
+    this.#events.add(event);
+    if (FAILURES.includes(event)) this.#violate(`failure: ${text()}`);
+    if (ACCUSATIONS.includes(event) && fields.peer !== this.scenario.byzantine?.bank)
+      this.#violate(`integrity: ${text()}`);
+    if (event === 'results written') this.#written.get(bank)!.add(epoch);
+    if (event !== 'epoch sealed') return;
+    if (!this.#roots[epoch]) this.#export(epoch + 1);
+    this.#roots[epoch] ??= fields.root;
+    if (this.#roots[epoch] !== fields.root) this.#violate(`agreement: ${text()}`);
+    if (fields.state === 'complete' && (fields.inputs as string[]).includes(bank))
+      this.#included.set(bank, epoch);
+  }
+
+  /** Reads every result that a bank has reported as written, unless it was to prune it. */
+  async #checkResults({ name, handle }: SimulatedNode): Promise<void> {
+    const { prunes, source } = this.scenario;
+    const checker = new ResultChecker();
+    const epochs = [...this.#written.get(name)!].sort((a, b) => a - b).slice(prunes ? -2 : 0);
+    for (const epoch of epochs) {
+      const fedVersions = epoch > this.#target ? [1] : [0, 1];
+      const controller = new AbortController();
+      this.cluster.scheduler.after(POLL_MS, () => controller.abort());
+      try {
+        const { value } = await handle!.results({ after: epoch - 1, signal: controller.signal }).next();
+        const fault = await checker.check(value!, source === 'feed' ? fedVersions : [epoch]);
+        if (fault) this.#violate(`validity: epoch ${epoch} at ${name} ${fault}`);
+      } catch (error) {
+        this.#violate(`durability: epoch ${epoch} at ${name} cannot be read: ${error}`);
+      }
+    }
+  }
+}
+
+export async function runNodes(scenario: NodeScenario, cryptography: Cryptography): Promise<Verdict> {
+  const simulation = new NodeSimulation(scenario, cryptography);
+  const { violations } = simulation;
+  // A rejection that nobody handles ends the process of a real node.
+  const onError = (error: unknown) => violations.add(violationOf(error));
+  process.on('unhandledRejection', onError);
+  await simulation.run().catch(onError);
+  await simulation.cluster.close();
+  process.off('unhandledRejection', onError);
+  return { violations: [...violations], coverage: simulation.coverage };
+}

@@ -1,0 +1,149 @@
+/** The scenarios of the campaign of whole nodes. Times are milliseconds after all nodes have first started. */
+
+import { Random } from '../../../src/protocol/local/random.js';
+import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
+import type { ManifestChange } from '../../../src/testing/cluster.js';
+
+export const DELTA = 200;
+/** The time between two epochs. */
+export const PERIOD_MS = 4000;
+
+const STRATEGIES: readonly AdversaryName[] = [
+  'silent',
+  'equivocate',
+  'double-vote',
+  'delay',
+  'replay',
+  'garbage-sketch',
+  'selective-send',
+  'bad-encoding',
+  'false-history',
+  'false-base',
+  'withheld-result',
+  'stale-run',
+];
+
+/** One fault at one bank. It lasts from `atMs` for `forMs`. */
+export type Fault = {
+  readonly bank: string;
+  readonly atMs: number;
+  readonly forMs: number;
+} & /** A crash just before the n-th change to the disk from then on. A `blackout` cuts the power of all banks. */
+(
+  | { readonly type: 'kill' | 'power' | 'blackout'; readonly change: number }
+  /** A disk that is full from its n-th change on. */
+  | { readonly type: 'full-disk'; readonly change: number }
+  | { readonly type: 'shutdown' | 'lost-disk' }
+  | { readonly type: 'restored-backup'; readonly backupMs: number }
+  | { readonly type: 'cut'; readonly from: readonly string[] }
+  | { readonly type: 'clock-jump'; readonly byMs: number }
+);
+
+export interface NodeScenario {
+  readonly seed: number;
+  readonly banks: readonly string[];
+  readonly profile: 'shared' | 'private';
+  readonly hasStatistics: boolean;
+  /** Whether the banks also run the log and decisions. */
+  readonly replicates: boolean;
+  readonly source: 'function' | 'export' | 'feed';
+  readonly trigger: 'schedule' | 'requests';
+  /** Whether the nodes keep only two results and two sealed epochs. */
+  readonly prunes: boolean;
+  readonly maxLatencyMs: number;
+  /** The amount by which each bank's wall clock is ahead. */
+  readonly skewsMs: readonly number[];
+  readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName } | null;
+  /** The honest bank that has a wrong value in epoch 1, if any. */
+  readonly mistaken: string | null;
+  /** The successors to which all operators have consented, in the order of their first epochs. */
+  readonly changes: readonly (ManifestChange & { readonly epoch: number })[];
+  readonly faults: readonly Fault[];
+  /** The time at which all faults have ended. */
+  readonly healMs: number;
+}
+
+export function drawNodeScenario(seed: number): NodeScenario {
+  const random = new Random(seed).fork('nodes');
+  const change = random.pick(['none', 'none', 'none', 'none', 'add', 'remove', 'rotate', 'two']);
+  const banks = [...'abcdefg'].slice(0, random.chance(0.03) ? 7 : change === 'remove' ? 5 : 4);
+  const epoch = 1 + random.int(2);
+  const rotation = { epoch, rotate: [random.pick(banks)] };
+  const changes = {
+    none: [],
+    add: [{ epoch, add: ['new'] }],
+    remove: [{ epoch, remove: [random.pick(banks)] }],
+    rotate: [rotation],
+    two: [rotation, { epoch: epoch + 1, add: ['new'] }],
+  }[change]!;
+
+  const healMs = random.pick([2, 2, 3, 4]) * PERIOD_MS;
+  const period = () => {
+    const atMs = random.int(healMs - 500);
+    const longest = random.chance(0.5) ? 500 : healMs - atMs;
+    return { bank: random.pick(banks), atMs, forMs: 1 + random.int(longest) };
+  };
+  const drawFault = (): Fault => {
+    const type = random.pick([
+      'kill',
+      'power',
+      'power',
+      'blackout',
+      'full-disk',
+      'full-disk',
+      'shutdown',
+      'cut',
+      'clock-jump',
+    ] as const);
+    if (type === 'shutdown') return { type, ...period() };
+    if (type === 'cut') return { type, ...period(), from: banks.filter(() => random.chance(0.7)) };
+    if (type === 'clock-jump') return { type, ...period(), byMs: random.pick([-60_000, 20_000]) };
+    return { type, ...period(), change: 1 + random.int(80) };
+  };
+  const faults = Array.from({ length: 1 + random.int(4) }, drawFault);
+
+  // A bank that has lost its log counts against f, as a Byzantine one does.
+  const faulty = random.pick(['none', 'none', 'byzantine', 'lost-disk', 'restored-backup'] as const);
+  const loss = period();
+  if (faulty === 'lost-disk') faults.push({ type: faulty, ...loss });
+  if (faulty === 'restored-backup')
+    faults.push({ type: faulty, ...loss, backupMs: random.int(loss.atMs + 1) });
+  const maxSkewMs = random.pick([1, 1, 1000, 15_000]);
+  const source = random.pick(['function', 'function', 'export', 'export', 'feed'] as const);
+  return {
+    seed,
+    banks,
+    profile: random.chance(0.08) ? 'private' : 'shared',
+    hasStatistics: random.chance(0.03),
+    replicates: random.chance(0.5),
+    source,
+    trigger: random.pick(['schedule', 'requests']),
+    prunes: random.chance(0.25),
+    maxLatencyMs: random.pick([5, DELTA / 2]),
+    skewsMs: banks.map(() => random.int(maxSkewMs)),
+    byzantine: faulty === 'byzantine' ? { bank: loss.bank, strategy: random.pick(STRATEGIES) } : null,
+    mistaken: source !== 'feed' && random.chance(0.2) ? loss.bank : null,
+    changes,
+    faults,
+    healMs,
+  };
+}
+
+/** Yields the scenario with one fault or feature less. */
+export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScenario> {
+  const { faults, changes, skewsMs } = scenario;
+  for (const fault of faults) yield { ...scenario, faults: faults.filter((other) => other !== fault) };
+  if (changes.length > 0) yield { ...scenario, changes: changes.slice(0, -1) };
+  if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
+  const plain = {
+    profile: 'shared',
+    hasStatistics: false,
+    replicates: false,
+    source: 'function',
+    prunes: false,
+    byzantine: null,
+    mistaken: null,
+  };
+  for (const [name, value] of Object.entries(plain))
+    if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };
+}

@@ -1,0 +1,57 @@
+/** The records that the banks of a scenario hold, and the check of what they seal. */
+
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { EpochResult } from '../../../src/node/bank/types.js';
+
+export const SCHEMA = defineSchema({
+  name: 'accounts',
+  version: 1,
+  key: ['k'],
+  absence: 'vote',
+  fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+});
+
+export type Table = readonly { readonly k: number; readonly v: number }[];
+
+/** Returns a version of the true table. Each version keeps a row, changes one, removes one and adds one. */
+export const tableOf = (version: number): Table => [
+  { k: 0, v: 0 },
+  { k: 1, v: version },
+  { k: 2 + version, v: 0 },
+];
+
+type AnyRow = Readonly<Record<string, unknown>>;
+const lineOf = ({ k, v }: AnyRow): string => `${k},${v}`;
+
+export const csvOf = (table: Table): string => `k,v\n${table.map(lineOf).join('\n')}\n`;
+
+/** Follows one bank's results as a service would, and compares its rows and changes with the truth. */
+export class ResultChecker {
+  /** The rows of each epoch so far. */
+  readonly #tables = new Map<number | null, readonly string[]>([[null, []]]);
+
+  /**
+   * @param versions the versions that honest banks may have held in the epoch
+   * @returns what is wrong with the result, or null
+   */
+  async check(result: EpochResult, versions: readonly number[]): Promise<string | null> {
+    if (result.state !== 'complete') return result.state === 'differs' ? 'differs from its seal' : null;
+    const rows: string[] = [];
+    for await (const row of result.rows) rows.push(lineOf(row));
+    this.#tables.set(result.epoch, rows.sort());
+    const truths = versions.map((version) => tableOf(version).map(lineOf));
+    const unanimous = truths[0]!.filter((line) => truths.every((truth) => truth.includes(line)));
+    const isTrue =
+      rows.every((line) => truths.flat().includes(line)) && unanimous.every((line) => rows.includes(line));
+    if (!isTrue) return `has the rows ${rows.join(' ')}`;
+
+    const earlier = this.#tables.get(result.changesSince);
+    if (!earlier) return null;
+    const copy = new Set(earlier);
+    for await (const { before, after } of result.changes) {
+      if (before) copy.delete(lineOf(before));
+      if (after?.v !== undefined) copy.add(lineOf(after));
+    }
+    return `${[...copy].sort()}` === `${rows}` ? null : `has changes that lead to ${[...copy].join(' ')}`;
+  }
+}
