@@ -6,6 +6,13 @@ const { Point } = ed25519;
 const { Fp } = Point;
 
 /**
+ * The y coordinates of the points that have passed the slow subgroup check. A node reads all its manifests at each start,
+ * and each repeats most keys of the one before it.
+ */
+const checkedPoints = new Set<bigint>();
+const MAX_CHECKED_POINTS = 1024;
+
+/**
  * The reason why 32 bytes are not a valid public key. `encoding`: they do not canonically encode a point.
  * `small-order`: the point's order divides the cofactor, as for the all-zero key. `mixed-order`: the point
  * has a small-order component.
@@ -28,7 +35,12 @@ export function edwardsKeyFault(key: Uint8Array): KeyFault | null {
     return 'encoding';
   }
   if (point.isSmallOrder()) return 'small-order';
-  return point.isTorsionFree() ? null : 'mixed-order';
+  // A point and its negative have the same y and the same order.
+  if (checkedPoints.has(point.y)) return null;
+  if (!point.isTorsionFree()) return 'mixed-order';
+  if (checkedPoints.size >= MAX_CHECKED_POINTS) checkedPoints.clear();
+  checkedPoints.add(point.y);
+  return null;
 }
 
 /**
