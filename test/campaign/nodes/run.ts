@@ -37,6 +37,8 @@ export const MIN_NODE_COVERAGE = {
 const POLL_MS = 500;
 /** The time after the faults within which everything must work again: runs time out, and skewed clocks meet. */
 const RECOVERY_MS = 240_000;
+/** The same limit, in epochs that the other banks seal meanwhile. */
+const RECOVERY_EPOCHS = 40;
 /** The log events that no honest bank has, and those that it has only about a Byzantine peer. */
 const FAILURES = [
   'failed',
@@ -125,7 +127,9 @@ class NodeSimulation {
         this.#target = Math.max(this.#roots.length, cluster.generations.at(-1)!.epoch);
       const [unfinished] = time > scenario.healMs ? this.#unfinished() : ['the faults last'];
       if (!unfinished) break;
-      if (time > scenario.healMs + RECOVERY_MS) this.#violate(`termination: ${unfinished}`);
+      const isOverdue =
+        time > scenario.healMs + RECOVERY_MS || this.#roots.length > this.#target + RECOVERY_EPOCHS;
+      if (isOverdue) this.#violate(`termination: ${unfinished}`);
       this.#poll(time);
       await cluster.scheduler.advance(POLL_MS);
     }
