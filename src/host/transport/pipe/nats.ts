@@ -6,6 +6,8 @@
  * an attempt failed, and does not renew a subscription that the server refused.
  */
 
+import { isIP } from 'node:net';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { NatsConnection, NodeConnectionOptions } from '@nats-io/transport-node';
 import { toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import { inputError } from '../../../system/errors.js';
@@ -89,22 +91,47 @@ function connectionOptions(
 ): NodeConnectionOptions {
   const { credentialsFile, caFile, certFile, keyFile } = settings;
   const { protocol, hostname } = new URL(server);
-  const tls = {
-    // Without this, the certificate of a server that is given by its IP address would be checked against `localhost`.
-    host: hostname.replace(/^\[|\]$/g, ''),
+  const certificates = {
     ...(caFile && { ca: readProtected(caFile, 'trusted') }),
     ...(certFile && { cert: readProtected(certFile, 'trusted') }),
     ...(keyFile && { key: readProtected(keyFile, 'secret') }),
   };
-  return {
+  const options = {
     servers: server,
     reconnect: false,
     // The server must not direct the node, with its credentials, to other addresses.
     ignoreClusterUpdates: true,
     timeout: ANSWER_MS,
     pingInterval: ANSWER_MS,
-    ...((protocol === 'tls:' || caFile || certFile) && { tls }),
     ...(credentialsFile && readCredentials(client, credentialsFile)),
+  };
+  const needsTls = protocol === 'tls:' || caFile || certFile;
+  return needsTls ? requireTls({ ...options, tls: certificates }, hostname.replace(/^\[|\]$/g, '')) : options;
+}
+
+/**
+ * Makes one attempt to connect fail before it logs in, unless the server has shown a valid certificate for `host`.
+ */
+export function requireTls(options: NodeConnectionOptions, host: string): NodeConnectionOptions {
+  let isVerified = false;
+  const tls = {
+    ...options.tls,
+    ...(!isIP(host) && { servername: host }),
+    checkServerIdentity(_: string, certificate: PeerCertificate): Error | undefined {
+      const mismatch = checkServerIdentity(host, certificate);
+      isVerified = !mismatch;
+      return mismatch;
+    },
+  };
+  const expectVerified = (): void => {
+    if (!isVerified) throw new Error('the server has skipped the TLS handshake');
+  };
+  return {
+    ...options,
+    tls,
+    // The client would dial each address of the name, and the certificate of one would then vouch for the next.
+    resolve: false,
+    authenticator: [expectVerified, options.authenticator ?? []].flat(),
   };
 }
 

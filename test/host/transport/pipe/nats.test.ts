@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { connect, nkeys } from '@nats-io/transport-node';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../../src/consortium/manifest/documents.js';
-import { NatsPipe } from '../../../../src/host/transport/pipe/nats.js';
+import { NatsPipe, requireTls } from '../../../../src/host/transport/pipe/nats.js';
 import { inspectNode } from '../../../../src/node/jobs/inspect.js';
 import { build, ROOT } from '../../../cli/built.js';
 import { founded, KEYS, until, World } from '../../../node/service/world.js';
@@ -91,6 +91,17 @@ it('the check of a node names each mistake in the settings of NATS, and no secre
     expect(reasons).toMatch(expected);
     expect(reasons).not.toContain('hunter2');
   }
+});
+
+it('a node logs in only after it has seen a certificate for its server', () => {
+  const { tls, authenticator } = requireTls({}, 'nats.example');
+  const [logIn] = [authenticator!].flat();
+  const { checkServerIdentity } = tls as { checkServerIdentity(host: string, certificate: object): unknown };
+  expect(logIn).toThrow('TLS handshake');
+  expect(checkServerIdentity('', { subjectaltname: 'DNS:other.example' })).toBeDefined();
+  expect(logIn).toThrow('TLS handshake');
+  expect(checkServerIdentity('', { subjectaltname: 'DNS:nats.example' })).toBeUndefined();
+  expect(logIn).not.toThrow();
 });
 
 describe('over a real NATS server', () => {
