@@ -144,10 +144,12 @@ async function oprfOptionsOf(
  * @throws `INPUT_UNREADABLE`
  */
 export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
-  return withStateFile(
-    directory,
-    (state) => progressIn(state).published > chain.epoch || new RunStore(state, manifest).latest !== null,
-  );
+  return withStateFile(directory, (state) => {
+    if (progressIn(state).published > chain.epoch) return true;
+    // If the consortium has returned to an earlier manifest, the run may be from the first time.
+    const { latest } = new RunStore(state, manifest);
+    return latest !== null && latest.epoch >= chain.epoch;
+  });
 }
 
 /**

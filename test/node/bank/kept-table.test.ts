@@ -210,3 +210,24 @@ it('banks that all lose the table in the middle of an epoch go on with an empty 
   await seal(1);
   expect(about('a', 1)).toMatchObject({ state: 'complete', claims: SIZE, changesSince: null });
 });
+
+it(
+  'a consortium can return to an earlier manifest, whose old runs are no sign of a lost log',
+  SLOW,
+  async () => {
+    await configure();
+    install(0, KEYS);
+    await open(BANKS);
+    await seal(0);
+    await change(BANKS, 1, KEYS);
+    await seal(1);
+    const from = world.lines.length;
+    for (const bank of BANKS)
+      world.write(`${bank}/successors/2.manifest.json`, world.json('a/manifest.json'));
+    await world.said(BANKS, 'manifest changed', from);
+    await world.closeAll();
+    await open(BANKS);
+    await seal(2);
+    expect(about('a', 2)).toMatchObject({ claims: 1, changesSince: 1 });
+  },
+);
