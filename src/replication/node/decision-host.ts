@@ -318,7 +318,7 @@ export class DecisionHost {
 
   /**
    * Returns the state of a decision, or null for an unknown id. Banks may propose several subjects under one
-   * id. It then prefers the certified one, and next the one that this bank has voted on.
+   * id. It then prefers the certified one, next the one that this bank has voted on, and next one with a lock.
    */
   get(id: string): Promise<HostedDecision | null> {
     return this.#request(() => this.#preferred(id));
@@ -327,7 +327,7 @@ export class DecisionHost {
   #preferred(id: string): HostedDecision | null {
     const results = this.#withId(id).map(stateOf);
     const preferred = results.find((each) => each.certificate) ?? results.find((each) => each.attempt > 0);
-    return preferred ?? results[0] ?? null;
+    return preferred ?? results.find((each) => each.lockedOn) ?? results[0] ?? null;
   }
 
   /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */

@@ -259,6 +259,24 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
     same(verifyDecision(manifest, await banks.hosts[4]!.decided(APPROVE.id)).outcome, 'approved');
   },
 
+  async 'a restarted bank answers a late vote with its certificate at once'(banks) {
+    await banks.vote([0, 1, 2]);
+    await banks.changeTo([FIVE], []);
+    for (const bank of [0, 4])
+      await banks.open(bank, { manifest: FIVE, predecessors: [manifest], log: 'init' });
+    await banks.vote([4]);
+    same(await banks.outcome(4), 'approved', 'termination: a restored certificate waits for its turn');
+  },
+
+  async 'a peer cannot hide an inherited lock by proposing another subject first'(banks) {
+    await banks.hideCertificate();
+    await banks.changeTo([FIVE], [3, 4]);
+    await banks.vote([3], { ...APPROVE, subject: 'Pay bank-3' });
+    await banks.open(0, { manifest: FIVE, predecessors: [manifest] });
+    await banks.settle();
+    same((await banks.hosts[4]!.get(APPROVE.id))?.terms.subject, APPROVE.subject);
+  },
+
   async 'an earlier lock binds a newcomer for good, and does not let a bank with a lost log vote blindly'(
     banks,
   ) {

@@ -146,6 +146,8 @@ class DecisionMachine implements Decision {
       );
       if (refusal) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
     }
+    // Replaying a certificate sends nothing, and sets no timer that would empty this set.
+    this.#answered.clear();
   }
 
   get hasInherited(): boolean {
