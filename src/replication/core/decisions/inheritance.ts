@@ -83,6 +83,7 @@ export class Inheritance {
       const senders = [...record.reports.values()].filter((each) => each === report);
       const signers = quorum.filter((vote) => this.#hasKeyInForce(context, vote));
       // Retired keys may be stolen, so an honest bank of the manifest in force must have signed or sent the quorum.
+      // A thief then cannot invent a choice, but can still complete a quorum that an honest bank began.
       if (Math.max(senders.length, signers.length) <= this.current.committee.faults) return false;
     }
     record.quorum = quorum;
