@@ -30,6 +30,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/model/linear.test.ts',
   'test/model/period.test.ts',
   'test/matching/core/bank.test.ts',
+  'test/campaign/barrier/campaign.test.ts',
   'test/campaign/matching/campaign.test.ts',
   'test/matching/sim/simulate-matching.test.ts',
   'test/matching/sim/interchange.test.ts',

@@ -12,6 +12,7 @@ import { BankSecrets } from '../crypto/keys/keys.js';
 import { Dataset } from '../data/records/dataset.js';
 import type { RowInput } from '../data/schema/row.js';
 import type { Schema } from '../data/schema/schema.js';
+import type { Membership, PeerTransport } from '../host/transport/types.js';
 import type { BankConfig } from '../node/bank/bank-config.js';
 import { RunningBank } from '../node/bank/running-bank.js';
 import type { BankHandle, OpenBankOptions } from '../node/bank/types.js';
@@ -99,6 +100,10 @@ export class SimulatedNode {
   adversary: Adversary | null = null;
   /** The value of `--log` that the operator gives, until the node has been in service with it. */
   statedLog: 'new' | 'lost' | undefined = 'new';
+  /** Returns the links that a process gets. A campaign puts itself between the node and the network here. */
+  wrapLinks: (links: PeerTransport, membership: Membership, process: SimulatedProcess) => PeerTransport = (
+    links,
+  ) => links;
   readonly #folder: string;
 
   constructor(
@@ -243,6 +248,7 @@ export class SimulatedNode {
   #optionsFor(process: SimulatedProcess): OpenBankOptions {
     const { name, cluster } = this;
     const { records, rules, configOf, onLog, onError } = cluster.options;
+    const transport = cluster.network.transportOf(process);
     const logAt = (level: keyof Logger) => (fields: LogFields, event: string) => {
       if (!process.isAlive) return;
       if (event === 'in service') this.statedLog = undefined;
@@ -252,7 +258,7 @@ export class SimulatedNode {
       config: this.path('node.json'),
       rules,
       records: records && !configOf(name).data ? (request) => this.#readIn(process, request) : undefined,
-      transport: cluster.network.transportOf(process),
+      transport: { links: (membership) => this.wrapLinks(transport.links(membership), membership, process) },
       writeAheadLog: this.statedLog,
       logger: { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
       onError: (error) => process.isAlive && outside(() => onError?.(name, error)),

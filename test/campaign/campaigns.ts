@@ -143,13 +143,14 @@ function decisions(): Campaign<DecisionScenario> {
   };
 }
 
-/** The start barrier and the reconfiguration handshake, around an abstract epoch. */
-function barrier(): Campaign<BarrierScenario> {
+/** The start barrier and the reconfiguration handshake, in whole nodes with simulated signatures. */
+async function barrier(): Promise<Campaign<BarrierScenario>> {
+  const cryptography = await loadCryptography();
   return {
     draw: drawBarrierScenario,
-    run: runBarrier,
+    run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
-    maxShrinkRuns: 60,
+    maxShrinkRuns: 15,
     minCoverage: MIN_COVERAGE,
   };
 }

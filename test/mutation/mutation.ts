@@ -59,6 +59,7 @@ export type SimulatedCampaign =
 export interface ScriptedCampaign {
   readonly campaign:
     | 'barrier'
+    | 'barrier-nodes'
     | 'base'
     | 'decision-host'
     | 'dkg'

@@ -38,7 +38,7 @@ import type { ConnectedBank, SessionDependencies } from './types.js';
 const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];
 
 /** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
-export const MIN_READ_INTERVAL_MS = 200;
+const MIN_READ_INTERVAL_MS = 200;
 
 /** The claims of one run. */
 interface RunRecords extends EpochRun {

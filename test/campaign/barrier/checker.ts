@@ -1,21 +1,17 @@
 /**
- * The safety rules of the start barrier and the handshake. The campaign and the scripted attacks report what
+ * The safety rules of the start barrier and the handshake. The campaign reports what
  * honest banks say and do to this checker, which shares no logic with the state machines.
  */
 
-import type { ReconfigurationSignature } from '../../../src/consortium/reconfiguration/reconfiguration.js';
-import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { reconfigurationStatement } from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import { statementDigest } from '../../../src/consortium/signing/statement.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
 
-/** Returns the id of a successor manifest. */
-export const successorId = (successor: number): Uint8Array => new Uint8Array(32).fill(successor);
-
-/** Returns a simulated signature. Byzantine banks of the tests call this only with their own index. */
-export const signatureOf = (bank: number, epoch: number, successor: Uint8Array): Uint8Array =>
-  Uint8Array.of(bank, epoch, successor[0]!, ...new Uint8Array(61).fill(7));
-
-export const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
-  equalBytes(signature, signatureOf(bank, epoch, successor));
+/** Returns the digest that a bank signs to replace a manifest from an epoch on. */
+export const reconfigurationDigest = (inForce: Manifest, epoch: number, successor: Uint8Array): Uint8Array =>
+  statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, { consortiumId: successor }));
 
 /** The records of one read. */
 export interface Records {
@@ -26,17 +22,17 @@ export interface Records {
   /** The version of the export. */
   readonly version: number;
   /** The time on the bank's wall clock after which the export is too old. */
-  readonly expiresAt: number | null;
+  readonly expiresAt: number;
 }
 
 /** Checks the epochs and the handshake under one manifest. */
 export class BarrierChecker {
   /** The successor of the manifest, once an honest bank has stored one. */
-  successor: { readonly epoch: number; readonly id: number } | null = null;
+  successor: { readonly epoch: number; readonly id: string } | null = null;
   /** For each fact, such as "go/epoch/run", the honest banks that have announced it. */
   readonly #announced = new Map<string, Set<number>>();
   /** The successor that each bank has signed, by "bank/epoch". */
-  readonly #signed = new Map<string, number>();
+  readonly #signed = new Map<string, string>();
   /** The records of the last run that each bank has begun, by "bank/epoch". */
   readonly #begun = new Map<string, Records>();
   /** The "bank/epoch" in which a bank has lost its promises with a restored backup. */
@@ -71,7 +67,7 @@ export class BarrierChecker {
   onStatus(bank: number, { epoch, wish, stage, run, consent }: BarrierStatus, isLate: boolean): void {
     const { quorum } = this.thresholds;
     this.#note(bank, `wish/${epoch}/${wish}`);
-    if (consent) this.#note(bank, `consent/${epoch}/${consent.successor[0]}`);
+    if (consent) this.#note(bank, `consent/${epoch}/${toHex(consent.successor)}`);
     if (stage === 'ready' || stage === 'go') this.#note(bank, `ready/${epoch}/${run}`);
     if (stage !== 'go') return;
     this.#note(bank, `go/${epoch}/${run}`);
@@ -86,11 +82,8 @@ export class BarrierChecker {
     );
   }
 
-  /**
-   * Checks the start of a run.
-   * @returns false if the bank's write-ahead log would keep it from committing to these records
-   */
-  onBegin(bank: number, epoch: number, run: number, records: Records | null, isLate: boolean): boolean {
+  /** Checks the start of a run. */
+  onBegin(bank: number, epoch: number, run: number, records: Records | null, isLate: boolean): void {
     const where = `bank ${bank} begins run ${run} of epoch ${epoch}`;
     this.require(
       records?.epoch === epoch && records.run === run,
@@ -111,19 +104,18 @@ export class BarrierChecker {
       () => `commitment: ${where} against what it began before`,
     );
     if (isConsistent && records) this.#begun.set(`${bank}/${epoch}`, records);
-    return isConsistent && !this.hasSigned(bank, epoch);
   }
 
   /**
    * Checks a request for a bank's signature.
-   * @param consented the successor in the bank's folder, or 0 for none
-   * @returns false if the bank's write-ahead log would refuse to sign
+   * @param isConsented whether the successor is in the bank's folder
    */
-  onSign(bank: number, epoch: number, successor: number, consented: number): boolean {
+  onSign(bank: number, epoch: number, id: Uint8Array, isConsented: boolean): void {
+    const successor = toHex(id);
     const where = `bank ${bank} signs successor ${successor} for epoch ${epoch}`;
     const isExcused = this.#isForgetful(bank, epoch);
     const isOnly = (this.#signed.get(`${bank}/${epoch}`) ?? successor) === successor;
-    this.require(consented === successor, () => `consent: ${where} without its operator's consent`);
+    this.require(isConsented, () => `consent: ${where} without its operator's consent`);
     this.require(
       this.#count(`consent/${epoch}/${successor}`) + this.byzantine >= this.thresholds.quorum,
       () => `consent: ${where} before a quorum consents`,
@@ -133,27 +125,25 @@ export class BarrierChecker {
       !this.#announced.get(`go/${epoch}`)?.has(bank) || isExcused,
       () => `exclusion: ${where} after it said go`,
     );
-    if (!isOnly || this.#begun.has(`${bank}/${epoch}`)) return false;
     this.#signed.set(`${bank}/${epoch}`, successor);
-    return true;
   }
 
-  /** Checks a reconfiguration that an honest bank is to store. Returns whether it is valid. */
-  onAssemble(epoch: number, successor: Uint8Array, signatures: readonly ReconfigurationSignature[]): boolean {
-    const id = successor[0]!;
-    const isSigned = signatures.every(({ bank, signature }) =>
-      verifySignature(bank, epoch, successor, signature),
-    );
+  /** Checks a reconfiguration that an honest bank has stored. */
+  onStored(
+    epoch: number,
+    successor: Uint8Array,
+    signatures: readonly { readonly bank: number; readonly isValid: boolean }[],
+  ): void {
+    const id = toHex(successor);
+    const isSigned = signatures.every(({ isValid }) => isValid);
     const isQuorum = new Set(signatures.map(({ bank }) => bank)).size >= this.thresholds.quorum;
     this.require(isSigned, () => `signatures: the reconfiguration for epoch ${epoch} has an invalid one`);
     this.require(isQuorum, () => `signatures: the reconfiguration for epoch ${epoch} has too few`);
-    if (!isSigned || !isQuorum) return false;
     this.successor ??= { epoch, id };
     this.require(
       this.successor.id === id && this.successor.epoch === epoch,
       () => 'succession: two successors',
     );
-    return true;
   }
 
   /** @param isOncePerTime whether one schedule alone calls for epochs, so that each scheduled time yields at most one */

@@ -1,21 +1,24 @@
 /**
- * Runs real start barriers in the simulator's world. The epoch between them is abstract: it is sealed once a
- * quorum of connected banks has offered records of one run for `epochMs`. Byzantine banks count towards that
- * quorum while the faults last, and refuse afterwards.
+ * Attacks the start barrier and the reconfiguration handshake of whole nodes on simulated computers. The checks see only
+ * the statuses on the links, the nodes' logs and files, and the steps of their cores. Set `TRACE=1` to print the logs.
  */
 
-import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
-import { MAX_BACKOFF, preparationTimeout, runTimeout } from '../../../src/protocol/barrier/epoch-gate.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { oprfLimitsFor } from '../../../src/consortium/manifest/profile.js';
+import { decodeReconfiguration } from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import { equalBytes, fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { MAX_BACKOFF } from '../../../src/protocol/barrier/epoch-gate.js';
 import { REPEAT_MS } from '../../../src/protocol/barrier/start-barrier.js';
-import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
+import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
-import { World } from '../../../src/sim/network/world.js';
+import { Cluster } from '../../../src/testing/cluster.js';
 import { type Verdict, violationOf } from '../campaign.js';
-import { ByzantineNode } from './byzantine-node.js';
-import { BarrierChecker } from './checker.js';
-import { HonestNode, type Offer, POLL_MS, START } from './honest-node.js';
-import { type BarrierScenario, DELTA, MINUTE } from './scenario.js';
+import type { Cryptography } from '../nodes/cryptography.js';
+import { SCHEMA } from '../nodes/tables.js';
+import { BankEnvironment, COMMON_ROWS, configOf, RECONFIGURATION_FILE } from './bank-environment.js';
+import { ByzantineBank } from './byzantine-bank.js';
+import { BarrierChecker, reconfigurationDigest } from './checker.js';
+import { type BarrierScenario, DELTA, isDuring, MINUTE, nameOf, OPRF_WAIT_MS, START } from './scenario.js';
 
 /** The situations whose share the campaign reports, with the share that each must reach. */
 export const MIN_COVERAGE = {
@@ -32,89 +35,99 @@ export const MIN_COVERAGE = {
   'a forwarded reconfiguration': 0.03,
 };
 
-/** The interval at which the abstract epoch looks at the banks. */
-const EPOCH_POLL_MS = 1000;
-const MAX_EVENTS = 500_000;
+/** The interval at which operators act, and at which the rules about time are checked. */
+const POLL_MS = 1000;
 
 export class BarrierSimulation {
-  readonly thresholds: Thresholds;
+  readonly cluster: Cluster;
   /** The checker for the first manifest. It also collects the violations under the successor. */
   readonly checker: BarrierChecker;
-  readonly #successorChecker: BarrierChecker;
   readonly facts = new Set<keyof typeof MIN_COVERAGE>();
-  /** The run of each sealed epoch. */
-  readonly runs: number[] = [];
-  readonly honest: HonestNode[];
-  readonly #world: World;
-  readonly #crashes: number[];
-  /** The run that a quorum has been offering, and since when. */
-  #attempt: { readonly run: number; readonly since: number } | null = null;
+  readonly honest: BankEnvironment[];
+  /** The time that the specification gives a begun run, before any backoff. */
+  readonly runTimeoutMs: number;
+  /** The time that it gives a quorum to begin a run. */
+  readonly preparationTimeoutMs: number;
+  /** The last epoch that any operator has requested. */
+  requested = -1;
+  readonly #byzantine: ByzantineBank[];
+  readonly #successorChecker: BarrierChecker;
+  /** The banks whose stored reconfiguration has been checked. */
+  readonly #reconfigured = new Set<number>();
+  /** The number of sealed epochs. */
+  #sealed = 0;
   /** The epoch that all honest banks must get past after the faults have ended. */
   #target = Number.POSITIVE_INFINITY;
 
-  constructor(readonly scenario: BarrierScenario) {
-    const { honest, byzantine, partitions, unstable, seed } = scenario;
+  constructor(
+    readonly scenario: BarrierScenario,
+    cryptography: Cryptography,
+  ) {
+    const { honest, byzantine, placements, seed } = scenario;
     const random = new Random(seed).fork('world');
-    const size = honest.length + byzantine.length;
-    const faults = maxFaults(size);
-    this.thresholds = { size, faults, quorum: quorum(size, faults) };
-    this.checker = new BarrierChecker(this.thresholds, byzantine.length);
-    this.#successorChecker = new BarrierChecker(this.thresholds, byzantine.length, this.checker.violations);
-    this.#crashes = Array.from({ length: size }, () => 0);
-    this.honest = honest.map((settings, bank) => new HonestNode(this, bank, settings));
-    const attackers = byzantine.map(
-      (strategy, i) => new ByzantineNode(honest.length + i, strategy, this.honest, random.fork(`bank ${i}`)),
-    );
-    const network = {
-      ...networkPreset('synchronous', { banks: size }),
-      latencyMs: { min: 5, max: DELTA / 2 },
-      deltaMs: DELTA,
-      partitions: partitions.filter(({ groups }) => groups.every((group) => group.length > 0)),
-      ...(unstable && { unstable }),
-    };
-    this.#world = new World({
-      nodes: [...this.honest, ...attackers],
-      network,
+    const banks = [...honest, ...byzantine].map((_, bank) => nameOf(bank));
+    const cluster = new Cluster({
+      ...cryptography(),
+      banks,
       random,
-      label: () => 'status',
+      startTime: START,
+      terms: {
+        schema: SCHEMA,
+        parameters: { delta: DELTA, statistics: 'none' },
+        oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? oprfLimitsFor(100_000) : undefined,
+      },
+      configOf: (name) => {
+        const settings = honest[banks.indexOf(name)];
+        return settings ? configOf(settings, scenario) : {};
+      },
+      records: (name, request) => this.honest[banks.indexOf(name)]?.read(request) ?? COMMON_ROWS,
+      onLog: (name, _, event, fields) => {
+        if (process.env.TRACE) console.log(this.now, name, event, JSON.stringify(fields));
+        this.honest[banks.indexOf(name)]?.observer.onLog(event, fields);
+      },
+    });
+    this.cluster = cluster;
+    cluster.network.maxLatencyMs = DELTA / 2;
+    while (placements.some(({ successor }) => !cluster.generations[successor]))
+      cluster.prepareSuccessor({}, 1);
+
+    const { manifest } = cluster.generations[0]!;
+    this.runTimeoutMs = (manifest.faults + 1) * 30 * DELTA;
+    this.preparationTimeoutMs = 2 * DELTA + OPRF_WAIT_MS + this.runTimeoutMs;
+    this.checker = new BarrierChecker(manifest, byzantine.length);
+    this.#successorChecker = new BarrierChecker(manifest, byzantine.length, this.checker.violations);
+    const nodes = [...cluster.nodes.values()];
+    this.honest = honest.map(
+      (_, bank) => new BankEnvironment(this, bank, nodes[bank]!, random.fork(nameOf(bank))),
+    );
+    this.#byzantine = byzantine.map((strategy, i) => {
+      const bank = honest.length + i;
+      return new ByzantineBank(this, bank, nodes[bank]!, strategy, random.fork(nameOf(bank)));
     });
   }
 
   get now(): number {
-    return this.#world.now;
+    return this.cluster.scheduler.now;
   }
 
-  /** Returns a number that changes whenever a bank restarts or changes its manifest. */
-  incarnation(bank: number): number {
-    return 2 * this.#crashes[bank]! + (this.honest[bank]?.disk.generation ?? 0);
+  /** Schedules an action for a time, or for now if that has passed. */
+  at(time: number, action: () => void): void {
+    this.cluster.scheduler.after(Math.max(0, time - this.now), action);
   }
 
-  /** Returns the banks with which this one has a link. */
-  linked(bank: number): number[] {
-    const { generation } = this.honest[bank]!.disk;
-    return [...this.#crashes.keys()].filter((peer) => {
-      const other = this.honest[peer];
-      const speaksAlike =
-        !other || other.disk.generation === generation || (generation === 0 && other.isForwarding);
-      return peer !== bank && speaksAlike && this.#canReach(bank, peer);
-    });
-  }
-
-  /** Returns the latest epoch that this bank, or an honest bank that it can ask, has reached. */
-  knownEpoch(bank: number): number {
-    const { generation } = this.honest[bank]!.disk;
-    const peers = this.honest.filter(
-      (peer) => peer.disk.generation === generation && this.#canReach(bank, peer.bank),
+  /** Returns 0 for the first manifest, and otherwise the number of the successor. */
+  generationOf({ consortiumId }: Manifest): number {
+    return this.cluster.generations.findIndex(({ manifest }) =>
+      equalBytes(manifest.consortiumId, consortiumId),
     );
-    return Math.max(0, ...peers.map(({ disk }) => disk.epoch));
   }
 
-  checkerOf({ disk }: HonestNode): BarrierChecker {
-    return disk.generation === 0 ? this.checker : this.#successorChecker;
+  checkerOf(manifest: Manifest): BarrierChecker {
+    return this.generationOf(manifest) === 0 ? this.checker : this.#successorChecker;
   }
 
   isPast(epoch: number): boolean {
-    return epoch < this.runs.length;
+    return epoch < this.#sealed;
   }
 
   /** Operators request the first two epochs, and the one that follows the faults. */
@@ -123,87 +136,62 @@ export class BarrierSimulation {
     return isWanted && this.scenario.requests.some((each) => each.bank === bank && each.atMs <= this.now);
   }
 
-  /** Returns the successor in a bank's folder, or 0 for none. */
-  placed(bank: number): number {
+  /** Returns the successor that is in a bank's folder at a time, or 0 for none. */
+  placed(bank: number, time: number): number {
     const { placements, isUnanimous, healMs } = this.scenario;
-    if (!isUnanimous && this.now >= healMs) return 0;
-    return placements.findLast((each) => each.bank === bank && each.atMs <= this.now)?.successor ?? 0;
+    const polledAt = time - (time % POLL_MS);
+    if (!isUnanimous && polledAt >= healMs) return 0;
+    return placements.findLast((each) => each.bank === bank && each.atMs <= polledAt)?.successor ?? 0;
   }
 
-  onCrash(bank: number): void {
-    this.facts.add('a crash and restart');
-    this.#crashes[bank]!++;
+  onRestored(bank: number): void {
+    this.facts.add('a restored backup');
+    for (const each of [this.checker, this.#successorChecker]) each.onRestored(bank, this.#sealed);
   }
 
-  onStatus(node: HonestNode, status: BarrierStatus): void {
-    const { bank } = node;
-    const { honest, clockErrors, requests } = this.scenario;
+  onStatus(bank: number, manifest: Manifest, status: BarrierStatus): void {
+    const { honest, clockErrors } = this.scenario;
     const { epoch, wish } = status;
-    const isCalledFor =
-      honest.some(({ periodMs }) => periodMs > 0) ||
-      (requests.length > 0 && (epoch < 2 || epoch === this.#target));
+    const isCalledFor = honest.some(({ periodMs }) => periodMs > 0) || epoch <= this.requested;
     const lead =
       Math.max(...honest.map(({ skewMs }) => skewMs)) + Math.max(0, ...clockErrors.map(({ byMs }) => byMs));
     this.checker.require(
       wish === 0 || (isCalledFor && wish <= START + this.now + lead + 1000),
       () => `validity: bank ${bank} asks for run ${wish} of epoch ${epoch}, which no honest bank calls for`,
     );
-    this.checkerOf(node).onStatus(bank, status, this.isPast(epoch));
+    this.checkerOf(manifest).onStatus(bank, status, this.isPast(epoch));
   }
 
-  /**
-   * Checks that records on offer are fresh.
-   * @param slackMs the time that the bank may need to notice that they are not
-   */
-  checkOffer(
-    { bank, now, options }: HonestNode,
-    { records, beganAt, backoff }: Offer,
-    slackMs: number,
-  ): void {
-    const where = `bank ${bank} offers records in epoch ${records.epoch}`;
-    const hasClockError = this.scenario.clockErrors.some((each) => each.bank === bank);
-    this.checker.require(
-      now.wall <= (records.expiresAt ?? Number.POSITIVE_INFINITY) + slackMs || (hasClockError && slackMs > 0),
-      () => `freshness: ${where} that are older than the limit`,
-    );
-    this.checker.require(
-      now.elapsed <= beganAt + backoff * runTimeout(options) + slackMs,
-      () => `freshness: ${where} long after their run timed out`,
-    );
-    this.checker.require(
-      beganAt <= records.readAt + backoff * (preparationTimeout(options) + runTimeout(options)) ||
-        hasClockError,
-      () => `freshness: ${where} that it read long before it began`,
-    );
+  onSeal(manifest: Manifest, epoch: number, run: number): void {
+    const { honest, requests, crashes } = this.scenario;
+    const isOneSchedule =
+      requests.length === 0 && honest.every(({ periodMs }) => periodMs === honest[0]!.periodMs);
+    const isOncePerTime = isOneSchedule && crashes.every(({ backupMs }) => backupMs === undefined);
+    this.checkerOf(manifest).onSeal(epoch, run, isOncePerTime && !this.isPast(epoch));
+    this.#sealed = Math.max(this.#sealed, epoch + 1);
   }
 
-  run(): void {
+  async run(): Promise<void> {
     const { scenario, checker } = this;
-    const world = this.#world;
-    for (const { bank, fromMs, untilMs, backupMs } of scenario.crashes)
-      world.after(fromMs + 1, () => {
-        this.onCrash(bank);
-        world.stop(bank);
-        world.restart(bank, untilMs - fromMs - 1);
-        if (backupMs === undefined) return;
-        this.facts.add('a restored backup');
-        for (const each of [checker, this.#successorChecker]) each.onRestored(bank, this.runs.length);
-        this.honest[bank]!.restore(backupMs);
-      });
-    world.after(EPOCH_POLL_MS, () => this.#pollEpoch());
-    world.run({ maxTimeMs: scenario.healMs, maxEvents: MAX_EVENTS });
+    await Promise.all([...this.honest, ...this.#byzantine].map((bank) => bank.begin()));
+    for (const { fromMs, untilMs } of scenario.partitions)
+      for (const time of [fromMs, untilMs]) this.at(time, () => this.#partition());
+    await this.#runUntil(() => this.now >= scenario.healMs);
 
-    this.#target = Math.max(this.runs.length, scenario.isUnanimous ? 1 : 0);
+    this.#target = Math.max(this.#sealed, scenario.isUnanimous ? 1 : 0);
     const isIdle = scenario.requests.length === 0 && scenario.honest.every(({ periodMs }) => periodMs === 0);
     const isDone = () =>
-      isIdle || this.#isSplitByOperators() || this.honest.every(({ disk }) => disk.epoch > this.#target);
+      isIdle ||
+      this.#isSplitByOperators() ||
+      this.honest.every(({ observer }) => observer.current.epoch > this.#target);
     const limitMs = this.#terminationBound();
-    const end = world.run({ until: isDone, maxTimeMs: scenario.healMs + limitMs, maxEvents: MAX_EVENTS });
+    await this.#runUntil(() => isDone() || this.now >= scenario.healMs + limitMs);
+    if (checker.violations.length > 0) return;
     checker.require(isDone(), () => {
-      if (end === 'events') return `termination: the simulation stopped at its limit of ${MAX_EVENTS} events`;
-      const statuses = this.honest.map(
-        ({ barrier: { status } }) => `${status.epoch} ${status.stage} ${status.wish && status.wish - START}`,
-      );
+      const statuses = this.honest.map(({ observer }) => {
+        const { epoch, status } = observer.current;
+        return `${epoch} ${status?.stage} ${status?.wish && status.wish - START}`;
+      });
       return `termination: epoch ${this.#target} is not sealed ${limitMs} ms after the faults: ${statuses.join(', ')}`;
     });
     checker.require(
@@ -219,12 +207,11 @@ export class BarrierSimulation {
    */
   #terminationBound(): number {
     const { honest, clockErrors } = this.scenario;
-    const { options } = this.honest[0]!;
     const clocks =
       Math.max(...honest.map(({ skewMs }) => skewMs)) +
       Math.max(0, ...clockErrors.map(({ byMs }) => Math.abs(byMs)));
     const schedule = Math.max(MINUTE, ...honest.map(({ periodMs }) => periodMs));
-    return 2 * REPEAT_MS + clocks + 2 * (schedule + (MAX_BACKOFF / 16) * preparationTimeout(options));
+    return 2 * REPEAT_MS + clocks + 2 * (schedule + (MAX_BACKOFF / 16) * this.preparationTimeoutMs);
   }
 
   /**
@@ -237,68 +224,53 @@ export class BarrierSimulation {
     return !scenario.isUnanimous && isSigned && !checker.successor && !this.isPast(1);
   }
 
-  #canReach(one: number, other: number): boolean {
-    const { now } = this;
-    if (this.#world.isDown(other)) return false;
-    return !this.scenario.partitions.some(
-      ({ fromMs, untilMs, groups }) =>
-        fromMs <= now &&
-        now < untilMs &&
-        groups.some((group) => group.includes(one) !== group.includes(other)) &&
-        Math.max(one, other) < this.honest.length,
-    );
-  }
-
-  #pollEpoch(): void {
-    const world = this.#world;
-    world.after(EPOCH_POLL_MS, () => this.#pollEpoch());
-    const running = this.honest.filter(({ bank, hasBegun }) => hasBegun && !world.isDown(bank));
-    // A bank that is in an epoch gets the seal from any bank that has it.
-    for (const node of running)
-      if (this.isPast(node.barrier.epoch)) world.inject(node.bank, node.onSealed(this.knownEpoch(node.bank)));
-    const offering = running.filter(({ offer }) => offer?.records.epoch === this.runs.length);
-    for (const node of offering) this.checkOffer(node, node.offer!, POLL_MS);
-    const helpers =
-      this.now < this.scenario.healMs ? this.scenario.byzantine.filter((each) => each !== 'silent') : [];
-    const inputs = offering
-      .map((leader) =>
-        offering.filter(
-          (node) =>
-            node.offer!.records.run === leader.offer!.records.run &&
-            node.disk.generation === leader.disk.generation &&
-            this.#canReach(leader.bank, node.bank),
-        ),
-      )
-      .find((group) => group.length + helpers.length >= this.thresholds.quorum);
-    if (!inputs) {
-      this.#attempt = null;
-      return;
+  /** Lets time pass until a condition holds or a rule is broken. */
+  async #runUntil(isOver: () => boolean): Promise<void> {
+    while (!isOver() && this.checker.violations.length === 0) {
+      for (const bank of this.honest) bank.poll();
+      await this.cluster.scheduler.advance(POLL_MS - (this.now % POLL_MS));
+      for (const bank of this.honest) this.#checkReconfiguration(bank);
     }
-    const { run } = inputs[0]!.offer!.records;
-    if (this.#attempt?.run !== run) this.#attempt = { run, since: this.now };
-    if (this.now - this.#attempt.since >= this.scenario.epochMs) this.#seal(run, inputs);
   }
 
-  #seal(run: number, inputs: readonly HonestNode[]): void {
-    const { honest, requests, crashes } = this.scenario;
-    const isOneSchedule =
-      requests.length === 0 && honest.every(({ periodMs }) => periodMs === honest[0]!.periodMs);
-    const isOncePerTime = isOneSchedule && crashes.every(({ backupMs }) => backupMs === undefined);
-    this.checkerOf(inputs[0]!).onSeal(this.runs.length, run, isOncePerTime);
-    this.runs.push(run);
-    this.#attempt = null;
-    for (const node of inputs) this.#world.inject(node.bank, node.onSealed(this.runs.length));
+  /** Cuts exactly the links that the present partitions cross. Byzantine banks reach both sides. */
+  #partition(): void {
+    const groups = this.scenario.partitions.flatMap((each) => (isDuring(each, this.now) ? each.groups : []));
+    for (const one of this.honest.keys())
+      for (let other = 0; other < one; other++) {
+        const isCut = groups.some((group) => group.includes(one) !== group.includes(other));
+        this.cluster.network.setCut(nameOf(one), nameOf(other), isCut);
+      }
+  }
+
+  #checkReconfiguration({ bank, node }: BankEnvironment): void {
+    const text = this.#reconfigured.has(bank) ? null : node.read(RECONFIGURATION_FILE);
+    if (text === null) return;
+    this.#reconfigured.add(bank);
+    const { suite } = this.cluster.options;
+    const { manifest } = this.cluster.generations[0]!;
+    const { epoch, successor, signatures } = decodeReconfiguration(
+      fromHex(JSON.parse(text).succession),
+      suite,
+    );
+    const digest = reconfigurationDigest(manifest, epoch, successor.consortiumId);
+    const verified = signatures.map((each) => ({
+      bank: each.bank,
+      isValid: suite.identity.verify(manifest.banks[each.bank]!.identity, digest, each.signature),
+    }));
+    this.checker.onStored(epoch, successor.consortiumId, verified);
   }
 }
 
-export function runBarrier(scenario: BarrierScenario): Verdict {
-  const simulation = new BarrierSimulation(scenario);
+export async function runBarrier(scenario: BarrierScenario, cryptography: Cryptography): Promise<Verdict> {
+  const simulation = new BarrierSimulation(scenario, cryptography);
   const { violations } = simulation.checker;
-  try {
-    simulation.run();
-  } catch (error) {
-    violations.push(violationOf(error));
-  }
+  // A rejection that nobody handles ends the process of a real node.
+  const onError = (error: unknown) => violations.push(violationOf(error));
+  process.on('unhandledRejection', onError);
+  await simulation.run().catch(onError);
+  await simulation.cluster.close();
+  process.off('unhandledRejection', onError);
   const situations = Object.keys(MIN_COVERAGE) as (keyof typeof MIN_COVERAGE)[];
   return {
     violations,

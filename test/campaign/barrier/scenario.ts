@@ -7,9 +7,17 @@ import { drawInstability } from '../instability.js';
 
 export const DELTA = 500;
 export const MINUTE = 60_000;
+export const OPRF_WAIT_MS = 30_000;
+/** The wall clock time at which a simulation starts. */
+export const START = Date.UTC(2030, 0, 1) + 1000;
+
+export const nameOf = (bank: number): string => `bank-${bank}`;
+
+export const isDuring = ({ fromMs, untilMs }: Omit<Outage, 'bank'>, time: number): boolean =>
+  fromMs <= time && time < untilMs;
 
 export const STRATEGIES = ['silent', 'random', 'agree', 'ladder', 'stall', 'ahead', 'forge'] as const;
-/** The behaviour of a Byzantine bank; `byzantine-node.ts` describes each. */
+/** The behaviour of a Byzantine bank; `byzantine-bank.ts` describes each. */
 export type Strategy = (typeof STRATEGIES)[number];
 
 /** A period at one bank. */
@@ -33,9 +41,9 @@ export interface BankSettings {
   readonly follow: readonly number[];
   /** The amount by which its wall clock is ahead. */
   readonly skewMs: number;
-  /** The time that reading its export takes. */
+  /** The time that its `records` function takes. With 0 it reads an export, which alone can be replaced or too old. */
   readonly readMs: number;
-  /** The time that OPRF evaluation takes after a read. */
+  /** The time that OPRF evaluation takes after a read. If any bank has one, the profile is `private`. */
   readonly evaluateMs: number;
 }
 
@@ -48,7 +56,10 @@ export interface BarrierScenario {
   readonly phaseMs: number;
   /** The age limit of exports, or null. */
   readonly maxAgeMs: number | null;
-  /** The time for which a quorum must offer records of one run for the epoch to be sealed. */
+  /**
+   * The time for which a bank's messages of the epoch are held back whenever it begins a run. That ends at `healMs`,
+   * because an epoch need not terminate while messages take longer than Δ.
+   */
   readonly epochMs: number;
   /** The banks whose operators request epochs, and the time from which they do. */
   readonly requests: readonly { readonly bank: number; readonly atMs: number }[];
@@ -57,15 +68,16 @@ export interface BarrierScenario {
   readonly placements: readonly Placement[];
   /** The time at which all faults below have ended. */
   readonly healMs: number;
-  /** Crashes. With `backupMs`, the bank returns with the state folder of that time. */
+  /** Power failures. With `backupMs`, the bank returns with the state folder of that time. */
   readonly crashes: readonly (Outage & { readonly backupMs?: number })[];
-  /** Crashes at the moment at which a bank has written its n-th entry, before it sends anything. */
+  /** Crashes at the moment at which a bank has made its n-th commit to its state file, before it sends anything. */
   readonly writeCrashes: readonly { readonly bank: number; readonly entry: number }[];
   /** Periods in which an export is missing or not renewed. */
   readonly lateExports: readonly (Outage & { readonly isMissing: boolean })[];
   /** Periods in which a wall clock is wrong by this amount. */
   readonly clockErrors: readonly (Outage & { readonly byMs: number })[];
   readonly partitions: readonly Partition[];
+  /** The losses and delays of statuses and forwarded reconfigurations. */
   readonly unstable: Instability | null;
 }
 
@@ -73,7 +85,11 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
   const random = new Random(seed).fork('barrier');
   const size = random.pick([4, 4, 4, 4, 5, 7]);
   const faults = maxFaults(size);
-  const byzantine = Array.from({ length: random.chance(0.25) ? 0 : faults }, () => random.pick(STRATEGIES));
+  // A bank that returns from a backup abstains for some epochs, so it is one of the f faulty banks.
+  const backups = random.chance(0.25) ? 1 : 0;
+  const byzantine = Array.from({ length: random.chance(0.1) ? 0 : faults - backups }, () =>
+    random.pick(STRATEGIES),
+  );
   const banks = Array.from({ length: size - byzantine.length }, (_, bank) => bank);
   const healMs = random.pick([1, 2, 4]) * MINUTE;
   const some = <T>(most: number, draw: () => T): T[] => Array.from({ length: random.int(most + 1) }, draw);
@@ -91,17 +107,19 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
   };
   const epochMs = random.pick([1000, 8000, 25_000, 50_000]);
   const maxSkew = random.pick([1, 2000, 20_000, 150_000]);
-  const maxReadMs = random.pick([1, 500, 12_000]);
+  const maxReadMs = random.pick([1, 500, 12_000, 12_000]);
+  const operators = random.pick(['none', 'none', 'unanimous', 'divided']);
+  // The cluster deals OPRF shares for only one successor of a manifest.
+  const isPrivate = operators !== 'divided' && random.chance(0.15);
   const honest = banks.map((bank) => ({
     periodMs: periodOf(bank),
     follow: trigger === 'follow' && bank > 0 ? [0] : [],
     skewMs: random.int(maxSkew),
-    readMs: random.int(maxReadMs),
-    evaluateMs: random.chance(0.15) ? random.int(10_000) : 0,
+    readMs: random.chance(0.3) ? 0 : random.int(maxReadMs),
+    evaluateMs: isPrivate && random.chance(0.5) ? random.int(10_000) : 0,
   }));
   const requesters = trigger === 'requests' || trigger === 'both' ? banks.slice(-faults - 1) : [];
 
-  const operators = random.pick(['none', 'none', 'unanimous', 'divided']);
   const place = (bank: number, atMs: number, successor: number): Placement => ({ bank, atMs, successor });
   const placements = {
     none: () => [],
@@ -111,6 +129,10 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
         place(bank, random.chance(0.5) ? 0 : random.int(healMs), random.pick([0, 1, 1, 1, 2])),
       ),
   }[operators]!().sort((a, b) => a.atMs - b.atMs);
+
+  // If the others can sign without it, one bank often misses the whole handshake.
+  const isOneSpare = byzantine.length < faults || byzantine.includes('agree');
+  const isOneAbsent = operators === 'unanimous' && isOneSpare && random.chance(0.7);
 
   return {
     seed,
@@ -123,10 +145,13 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
     isUnanimous: operators === 'unanimous',
     placements,
     healMs,
-    crashes: some(3, () => {
-      const crash = outage();
-      return random.chance(0.3) ? { ...crash, backupMs: random.int(crash.fromMs + 1) } : crash;
-    }),
+    crashes: [
+      ...(isOneAbsent ? [{ bank: 1, fromMs: 1000, untilMs: healMs }] : some(3 - backups, outage)),
+      ...Array.from({ length: backups }, outage).map((crash) => ({
+        ...crash,
+        backupMs: random.int(crash.fromMs + 1),
+      })),
+    ],
     writeCrashes: some(2, () => ({ bank: random.pick(banks), entry: 1 + random.int(5) })),
     lateExports: some(2, () => ({ ...outage(), isMissing: random.chance(0.5) })),
     clockErrors: random.chance(0.2) ? [{ ...outage(), byMs: random.pick([-5, 3]) * MINUTE }] : [],

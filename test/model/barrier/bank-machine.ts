@@ -5,8 +5,7 @@
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { successorId } from '../../campaign/barrier/checker.js';
-import { DAY, Driver, EPOCH, NOON } from '../../protocol/barrier/driver.js';
+import { DAY, Driver, EPOCH, NOON, successorId } from '../../protocol/barrier/driver.js';
 
 export type Event =
   /** The bank sees these statuses of the other three, and ticks. */

@@ -9,8 +9,7 @@
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
-import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
-import { DAY, EPOCH, NOON, statusOf } from '../../protocol/barrier/driver.js';
+import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/barrier/driver.js';
 import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
 
 export interface BarrierBounds {

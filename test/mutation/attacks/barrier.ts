@@ -3,10 +3,16 @@
 import { MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { CutSchedule, requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
-import { signatureOf, successorId } from '../../campaign/barrier/checker.js';
-import { runBarrier } from '../../campaign/barrier/run.js';
-import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
-import { DAY, DELTA, Driver, EPOCH, NOON, statusOf } from '../../protocol/barrier/driver.js';
+import {
+  DAY,
+  DELTA,
+  Driver,
+  EPOCH,
+  NOON,
+  signatureOf,
+  statusOf,
+  successorId,
+} from '../../protocol/barrier/driver.js';
 import type { Attacks } from './attack.js';
 
 const HOUR = 3_600_000;
@@ -105,6 +111,19 @@ const HANDSHAKE: Attacks = {
     return [
       ...violation(!isGoing, 'setup: the bank has not said go'),
       ...violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs after it said go'),
+    ];
+  },
+
+  'the base is lost after a bank has begun, and its operator consents to an empty start'() {
+    const bank = consent(begun()).hear([consents(), consents(), idle]);
+    const early = bank.emitted('sign').length;
+    bank.step({ type: 'consent', epoch: EPOCH, successor: SUCCESSOR, abandons: true }).tick();
+    bank.step({ type: 'consent', epoch: EPOCH, successor: OTHER, abandons: true });
+    bank.hear([consents({}, OTHER), consents({}, OTHER), idle]);
+    return [
+      ...violation(early > 0, 'exclusion: the bank signs although it has not abandoned the epoch'),
+      ...violation(bank.emitted('sign').length === 0, 'termination: a go binds the bank to a lost epoch'),
+      ...violation(bank.emitted('sign').length > 1, 'succession: the bank signs two successors'),
     ];
   },
 
@@ -344,9 +363,6 @@ const BARRIER: Attacks = {
       );
     }),
 
-  'a needed bank fails to read once, and its reads outlast the period': () =>
-    runBarrier(drawBarrierScenario(930769)).violations,
-
   'a bank claims for ever to be reading'() {
     const bank = new Driver().at(NOON).hear([ready(), waiting(), null]).tick();
     return violation(
@@ -457,8 +473,4 @@ const BARRIER: Attacks = {
   },
 };
 
-export const barrierAttacks = (): Attacks => ({
-  ...HANDSHAKE,
-  ...BARRIER,
-  'the campaign': (seed = 1) => runBarrier(drawBarrierScenario(seed)).violations,
-});
+export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER });

@@ -1,5 +1,6 @@
 /** Drives one real start barrier by hand. The tests and the explorer play its host and the other three banks. */
 
+import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type {
   BarrierInput,
   BarrierOptions,
@@ -9,7 +10,6 @@ import type {
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { Schedule } from '../../../src/protocol/barrier/time.js';
-import { signatureOf, verifySignature } from '../../campaign/barrier/checker.js';
 
 export const DELTA = 1000;
 export const DAY = 86_400_000;
@@ -17,6 +17,16 @@ export const DAY = 86_400_000;
 export const NOON = Date.UTC(2030, 0, 1, 12);
 /** The epoch in which the bank is. It is not the first of its manifest, so it may be reconfigured. */
 export const EPOCH = 1;
+
+/** Returns the id of a successor manifest. */
+export const successorId = (successor: number): Uint8Array => new Uint8Array(32).fill(successor);
+
+/** Returns a simulated signature. Byzantine banks of the tests call this only with their own index. */
+export const signatureOf = (bank: number, epoch: number, successor: Uint8Array): Uint8Array =>
+  Uint8Array.of(bank, epoch, successor[0]!, ...new Uint8Array(61).fill(7));
+
+const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
+  equalBytes(signature, signatureOf(bank, epoch, successor));
 
 /** Returns a status of {@link EPOCH}. The wish is the run unless it is given. */
 export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus => ({

@@ -3,24 +3,12 @@ import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
 import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
-import { runBarrier } from '../../campaign/barrier/run.js';
-import { drawBarrierScenario } from '../../campaign/barrier/scenario.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
-import { IS_LONG } from '../../sweep.js';
 import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 describe('the start barrier and the reconfiguration handshake', () => {
   it.each(Object.entries(barrierAttacks()))('keep their guarantees: %s', (_, attack) => {
     expect(attack()).toEqual([]);
-  });
-
-  it('keep them under the faults of the campaign', () => {
-    for (let seed = 1; seed <= (IS_LONG ? 500 : 20); seed++)
-      expect(runBarrier(drawBarrierScenario(seed)).violations, `seed ${seed}`).toEqual([]);
-  });
-
-  it('keep them when the clocks are several periods apart and a bank is silent', () => {
-    expect(runBarrier(drawBarrierScenario(900279)).violations).toEqual([]);
   });
 
   it('lets a bank that is late begin the run that the others have sealed', () => {

@@ -1,0 +1,212 @@
+/** Watches an honest node from outside: the statuses that it sends, its reads, its log, and the steps of its core. */
+
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { runOf } from '../../../src/consortium/signing/run.js';
+import type { LogFields } from '../../../src/node/service/logger.js';
+import type { Bank } from '../../../src/protocol/bank.js';
+import { MAX_BACKOFF } from '../../../src/protocol/barrier/epoch-gate.js';
+import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
+import type { Input, Output } from '../../../src/protocol/wire/effects.js';
+import type { SimulatedNode } from '../../../src/testing/cluster.js';
+import type { Records } from './checker.js';
+import type { BarrierSimulation } from './run.js';
+
+/** The longest time for which a bank may wait for an epoch without a warning. */
+const MAX_SILENCE_MS = 60_000;
+/** The time that a node may need to notice a change and to tell its core. */
+const REACTION_MS = 500;
+/** The log events that no scenario excuses. Byzantine banks sign nothing false in an epoch. */
+const FAILURES = ['failed', 'out of service', 'result differs from the seal', 'evidence'];
+
+/** The start of a run. */
+interface Beginning {
+  readonly at: number;
+  readonly wall: number;
+  /** An upper bound on the factor by which the bank has lengthened its timeouts. */
+  readonly backoff: number;
+}
+
+/** The observations of one session in one epoch. */
+class EpochObservations {
+  status: BarrierStatus | null = null;
+  /** The runs that the bank has prepared. */
+  readonly runs = new Set<number>();
+  begun: Beginning | null = null;
+  /** The records that the core has received for that run. */
+  records: Records | null = null;
+  isWithdrawn = false;
+  isAgreed = false;
+  /** The time since which the bank has asked for the epoch without offering records or warning. */
+  silentSince: number | null = null;
+
+  constructor(readonly epoch: number) {}
+
+  get isUnderWay(): boolean {
+    return this.isAgreed || (this.begun !== null && !this.isWithdrawn);
+  }
+}
+
+/** Reports to the checker what one bank does, and checks that its records are fresh and that it never waits in silence. */
+export class BankObserver {
+  current = new EpochObservations(0);
+  /** The last epoch that the operator has requested from the present process. */
+  requested = -1;
+  readonly reads: Records[] = [];
+  #catchUps = 0;
+
+  constructor(
+    private readonly simulation: BarrierSimulation,
+    readonly bank: number,
+    readonly node: SimulatedNode,
+  ) {}
+
+  /** Forgets the last session, because the node has created a new core. */
+  onSession(epoch: number): void {
+    this.current = new EpochObservations(epoch);
+    this.#catchUps = 0;
+  }
+
+  onStatus(manifest: Manifest, status: BarrierStatus): void {
+    const { epoch, run, stage } = status;
+    this.#advanceTo(epoch);
+    this.current.status = status;
+    if (run > 0 && stage !== 'go' && stage !== 'withdrawn') this.current.runs.add(run);
+    this.simulation.onStatus(this.bank, manifest, status);
+  }
+
+  /** Notes a read that starts now. It is for the run that the bank has just announced. */
+  onRead(read: Omit<Records, 'epoch' | 'run'>): void {
+    const { epoch, status } = this.current;
+    this.reads.push({ ...read, epoch, run: status?.run ?? 0 });
+  }
+
+  onLog(event: string, fields: LogFields): void {
+    const { simulation, bank, current } = this;
+    const { checker, facts } = simulation;
+    const text = () => `bank ${bank} logs "${event}" ${JSON.stringify(fields)}`;
+    checker.require(!FAILURES.includes(event), () => `failure: ${text()}`);
+    switch (event) {
+      case 'epoch requested':
+        this.requested = fields.epoch as number;
+        simulation.requested = Math.max(simulation.requested, this.requested);
+        break;
+      case 'records unreadable':
+        facts.add('an unreadable export');
+        break;
+      case 'epoch begun': {
+        if (current.begun) facts.add('a move to a later run');
+        const backoff = Math.min(2 ** current.runs.size, MAX_BACKOFF);
+        current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff };
+        current.records = null;
+        current.isWithdrawn = false;
+        break;
+      }
+      case 'epoch not begun':
+        facts.add('a reported stall');
+        checker.require(
+          !current.isUnderWay,
+          () => `false alarm: bank ${bank} warns of an epoch that it has begun`,
+        );
+        current.silentSince = null;
+        break;
+      case 'epoch sealed':
+        this.#advanceTo((fields.epoch as number) + 1);
+        break;
+      case 'successor not taken':
+        checker.require(!/SIGNATURE_INVALID|TOO_FEW/.test(`${fields.code}`), () => `signatures: ${text()}`);
+        break;
+    }
+  }
+
+  /** Checks an input before the core gets it, because the write-ahead log would hide a wrong one by refusing it. */
+  onInput(manifest: Manifest, core: Bank, input: Input): void {
+    const { simulation, bank, current } = this;
+    const checker = simulation.checkerOf(manifest);
+    switch (input.type) {
+      case 'start': {
+        const { epoch } = core.next;
+        const { run = 0 } = input;
+        const rows = (input.dataset ?? input.claims.records).toObjects();
+        const version = Number(rows.find(({ k }) => Number(k) === bank)?.v);
+        const reads = this.reads.filter((read) => read.version === version);
+        const records = reads.findLast((read) => read.epoch === epoch && read.run === run) ?? null;
+        checker.onBegin(bank, epoch, run, records, simulation.isPast(epoch));
+        current.records = records;
+        if (records && current.begun) this.#checkBeginning(records, current.begun);
+        break;
+      }
+      case 'withdraw':
+        simulation.facts.add('a withdrawal');
+        if (input.epoch === current.epoch) current.isWithdrawn = true;
+        break;
+      case 'catch-up':
+        // Every session asks once when it opens.
+        if (++this.#catchUps > 1) simulation.facts.add('a catch-up');
+        break;
+      case 'reconfigure': {
+        // The barrier does not know that such a bank cannot sign yet, and asks again.
+        if (!core.base || core.abstains) break;
+        const { successor, epoch } = input;
+        const placed = [0, REACTION_MS].map((ago) => simulation.placed(bank, simulation.now - ago));
+        const isConsented = placed.includes(simulation.generationOf(successor));
+        checker.onSign(bank, epoch, successor.consortiumId, isConsented);
+        break;
+      }
+    }
+  }
+
+  onOutput(manifest: Manifest, output: Output): void {
+    if (output.type === 'agreed' && output.epoch === this.current.epoch) this.current.isAgreed = true;
+    if (output.type === 'sealed') this.simulation.onSeal(manifest, output.epoch, runOf(output.seal.header));
+  }
+
+  /** Checks the rules that the passing of time can break. Call it while the node is in service. */
+  poll(isLinked: boolean): void {
+    this.#checkSilence(isLinked);
+    const { epoch, begun, records, isWithdrawn, isAgreed } = this.current;
+    const { now, runTimeoutMs } = this.simulation;
+    if (!begun || !records || isWithdrawn || isAgreed || this.simulation.isPast(epoch)) return;
+    const isYoung = this.node.computer.wallTime <= records.expiresAt + REACTION_MS;
+    this.#requireFresh(isYoung || this.#hasClockError, 'that are older than the limit');
+    this.#requireFresh(
+      now <= begun.at + begun.backoff * runTimeoutMs + REACTION_MS,
+      'long after their run timed out',
+    );
+  }
+
+  get #hasClockError(): boolean {
+    return this.simulation.scenario.clockErrors.some(({ bank }) => bank === this.bank);
+  }
+
+  #advanceTo(epoch: number): void {
+    if (epoch > this.current.epoch) this.current = new EpochObservations(epoch);
+  }
+
+  #checkBeginning({ readAt, expiresAt }: Records, { at, wall, backoff }: Beginning): void {
+    const { preparationTimeoutMs, runTimeoutMs } = this.simulation;
+    const isRecent = at <= readAt + backoff * (preparationTimeoutMs + runTimeoutMs);
+    this.#requireFresh(wall <= expiresAt, 'that are older than the limit');
+    this.#requireFresh(isRecent || this.#hasClockError, 'that it read long before it began');
+  }
+
+  #requireFresh(holds: boolean, fault: string): void {
+    const { simulation, bank, current } = this;
+    simulation.checker.require(
+      holds,
+      () => `freshness: bank ${bank} offers records in epoch ${current.epoch} ${fault}`,
+    );
+  }
+
+  #checkSilence(isLinked: boolean): void {
+    const { bank, current } = this;
+    const { now, checker, scenario } = this.simulation;
+    // A bank without links announces nothing. It keeps its wish unless it followed a peer or its clock is set back.
+    const isWishKnown = isLinked || (scenario.honest[bank]!.follow.length === 0 && !this.#hasClockError);
+    const isAsking = (isWishKnown && (current.status?.wish ?? 0) > 0) || this.requested >= current.epoch;
+    current.silentSince = isAsking && !current.isUnderWay ? (current.silentSince ?? now) : null;
+    checker.require(
+      now - (current.silentSince ?? now) <= MAX_SILENCE_MS,
+      () => `silence: bank ${bank} waits for epoch ${current.epoch} without a warning`,
+    );
+  }
+}

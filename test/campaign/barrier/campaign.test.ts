@@ -1,0 +1,16 @@
+import { describe, expect, it } from 'vitest';
+import { attack, cryptography, SCENARIOS } from '../../mutation/attacks/barrier-nodes.js';
+import { IS_LONG } from '../../sweep.js';
+import { runBarrier } from './run.js';
+import { drawBarrierScenario } from './scenario.js';
+
+const SEEDS = IS_LONG ? Array.from({ length: 100 }, (_, i) => i + 1) : [7, 11];
+
+describe('the start barrier and the reconfiguration handshake of whole nodes', () => {
+  it.each(Object.keys(SCENARIOS))('keep their guarantees when %s', (title) => attack(title));
+
+  it.each(SEEDS)('keep them under the faults of seed %i', async (seed) => {
+    const { violations } = await runBarrier(drawBarrierScenario(seed), await cryptography());
+    expect(violations).toEqual([]);
+  });
+});
