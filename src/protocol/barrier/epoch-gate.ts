@@ -28,11 +28,11 @@ const MEETING_DELTAS = 4;
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
  * docs/explanation/security.md, f + 1 views of 30Δ each.
  */
-export const runTimeout = ({ thresholds, delta, provingTime }: BarrierOptions): number =>
+const runTimeout = ({ thresholds, delta, provingTime }: BarrierOptions): number =>
   (thresholds.faults + 1) * (30 * delta + provingTime);
 
 /** Returns the time that a quorum is given to read its exports and begin a run. */
-export function preparationTimeout(options: BarrierOptions): number {
+function preparationTimeout(options: BarrierOptions): number {
   const { delta, gatherMs = 2 * delta, oprfWaitMs = DEFAULT_OPRF_WAIT_MS } = options;
   return gatherMs + oprfWaitMs + runTimeout(options);
 }

@@ -26,7 +26,7 @@ import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoa
 import type { Instant } from './time.js';
 
 /** The id of the only timer. The host answers it with a `tick` input. */
-export const TICK_TIMER = 'tick';
+const TICK_TIMER = 'tick';
 /**
  * The interval at which an unchanged status is resent. A status is also resent whenever a link reports a
  * possible loss, so this is a last resort.
