@@ -253,7 +253,8 @@ class NodeSimulation {
     if (nodes.get(bank)!.adversary) return;
     const epoch = fields.epoch as number;
     this.#events.add(event);
-    if (FAILURES.includes(event)) this.#violate(`failure: ${text()}`);
+    // The operator judges a node that fails before it has started.
+if (FAILURES.includes(event) && nodes.get(bank)!.isRunning) this.#violate(`failure: ${text()}`);
     if (ACCUSATIONS.includes(event) && fields.peer !== this.scenario.byzantine?.bank)
       this.#violate(`integrity: ${text()}`);
     if (event === 'results written') this.#written.get(bank)!.add(epoch);
