@@ -199,16 +199,18 @@ export class StartBarrier {
   }
 
   /**
-   * Asks for missed seals once an honest bank has been ahead for Δ, in which a seal may arrive by itself. Before
-   * the bank has started the epoch, any bank's claim suffices: the only one with the seal may be needed next.
+   * Asks for missed seals once a bank has been ahead for Δ, in which a seal may arrive by itself. One bank's claim
+   * suffices, because the only bank with the seal may have crashed before it sent it. In a started epoch, the bank
+   * waits `lingerMs` longer unless an honest bank is ahead, so that a false claim does not disturb that epoch.
    */
   #catchUp(now: number): void {
-    const { delta, thresholds } = this.options;
+    const { delta, thresholds, lingerMs } = this.options;
     const { board, epoch, gate } = this;
-    const isBehind = gate.isStarted ? board.epoch > epoch : board.support(epoch, () => false) > 0;
+    const isBehind = board.epoch > epoch || board.support(epoch, () => false) > 0;
+    const patience = gate.isStarted && board.epoch <= epoch ? lingerMs : 0;
     if (!isBehind) this.catchUpAt = null;
     else if (this.catchUpAt === null) this.catchUpAt = now + delta;
-    else if (now >= this.catchUpAt) {
+    else if (now >= this.catchUpAt + patience) {
       // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.
       this.catchUpAt = now + 4 * delta * (thresholds.faults + 1);
       this.outbox.output({ type: 'catch-up' });

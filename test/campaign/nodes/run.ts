@@ -254,7 +254,7 @@ class NodeSimulation {
     const epoch = fields.epoch as number;
     this.#events.add(event);
     // The operator judges a node that fails before it has started.
-if (FAILURES.includes(event) && nodes.get(bank)!.isRunning) this.#violate(`failure: ${text()}`);
+    if (FAILURES.includes(event) && nodes.get(bank)!.isRunning) this.#violate(`failure: ${text()}`);
     if (ACCUSATIONS.includes(event) && fields.peer !== this.scenario.byzantine?.bank)
       this.#violate(`integrity: ${text()}`);
     if (event === 'results written') this.#written.get(bank)!.add(epoch);

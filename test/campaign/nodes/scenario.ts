@@ -24,20 +24,17 @@ const STRATEGIES: readonly AdversaryName[] = [
 ];
 
 /** One fault at one bank. It lasts from `atMs` for `forMs`. */
-export type Fault = {
-  readonly bank: string;
-  readonly atMs: number;
-  readonly forMs: number;
-} & /** A crash just before the n-th change to the disk from then on. A `blackout` cuts the power of all banks. */
-(
+export type Fault = { readonly bank: string; readonly atMs: number; readonly forMs: number } & FaultKind;
+
+type FaultKind =
+  /** A crash just before the n-th change to the disk from then on. A `blackout` cuts the power of all banks. */
   | { readonly type: 'kill' | 'power' | 'blackout'; readonly change: number }
   /** A disk that is full from its n-th change on. */
   | { readonly type: 'full-disk'; readonly change: number }
   | { readonly type: 'shutdown' | 'lost-disk' }
   | { readonly type: 'restored-backup'; readonly backupMs: number }
   | { readonly type: 'cut'; readonly from: readonly string[] }
-  | { readonly type: 'clock-jump'; readonly byMs: number }
-);
+  | { readonly type: 'clock-jump'; readonly byMs: number };
 
 export interface NodeScenario {
   readonly seed: number;

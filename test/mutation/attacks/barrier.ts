@@ -425,6 +425,15 @@ const BARRIER: Attacks = {
     return violation(bank.status.wish !== NOON + DAY, 'freshness: the later scheduled time gets no epoch');
   },
 
+  'the seal of a started epoch is at one bank'() {
+    const bank = begun().hear([go(), go(), statusOf({ epoch: EPOCH + 1 })]);
+    for (let i = 1; i < 30; i++) bank.at(bank.time + DELTA).tick();
+    return violation(
+      bank.emitted('catch-up').length !== 1,
+      'termination: the bank does not ask once for the seal',
+    );
+  },
+
   'only one bank has the seal'() {
     const bank = new Driver().hear([idle, null, statusOf({ epoch: EPOCH + 1 })]);
     for (let i = 1; i < 6; i++) bank.at(bank.time + DELTA).tick();
