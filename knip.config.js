@@ -36,5 +36,15 @@ export default {
     // merkletreejs imports it without declaring it, and a browser has none built in.
     'buffer',
   ],
-  ignoreBinaries: ['biome', 'knip', 'typedoc', 'mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
+  ignoreBinaries: [
+    'openssl',
+    'biome',
+    'knip',
+    'typedoc',
+    'mount',
+    'prlimit',
+    'softhsm2-util',
+    'umount',
+    'unshare',
+  ],
 };

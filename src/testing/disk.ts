@@ -8,8 +8,8 @@ import { basename, dirname, resolve, sep } from 'node:path';
 import type { Random } from '../protocol/local/random.js';
 
 /** Throws an error as Node.js does for a failed system call. */
-export function throwSystemError(code: string, path: string): never {
-  throw Object.assign(new Error(`${code}: ${path}`), { code, path });
+export function throwSystemError(systemCode: string, path: string): never {
+  throw Object.assign(new Error(`${systemCode}: ${path}`), { code: systemCode, path });
 }
 
 /** A regular file. Bytes that `content` has once shown never change, so copies of a disk share them. */
@@ -121,7 +121,7 @@ export function findEntry(root: DiskDirectory, path: string): DiskEntry | undefi
   return entry;
 }
 
-/** @throws `ENOENT` or `ENOTDIR` */
+/** Returns the directory at a path, or throws as a system call would. */
 export function directoryAt(root: DiskDirectory, path: string): DiskDirectory {
   const entry = findEntry(root, path) ?? throwSystemError('ENOENT', path);
   return entry instanceof DiskDirectory ? entry : throwSystemError('ENOTDIR', path);

@@ -132,6 +132,7 @@ const BANK: Area = {
     SCHEMA_MISMATCH:
       'Give `openBank` the schema that the banks signed, or [change the manifest](../guides/members.md#change-the-schema-or-other-terms).',
     BANK_CLOSED: 'Remove the cause if there is one, and call `openBank` again.',
+    TEST_STALLED: 'Read `problems`, and restart banks or heal links until a quorum can work.',
     BANK_UNAVAILABLE: 'Repeat the call later. If it persists, read `status().problems` and check the disk.',
     RECORDS_FAILED:
       'Correct the function or its rows. Until then, the other banks seal epochs without your records.',
