@@ -412,7 +412,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: "A bank's claims are all its differences from the base, also after a seal and behind a feed.",
       attack: 'A silent or outvoted bank votes for the base.',
       code: {
-        'src/data/base/claims.ts': ['summaryOf', 'rebase'],
+        'src/data/base/claims.ts': ['claimsOf', 'rebase'],
         'src/node/feeds/fed-table.ts': ['FedTable'],
       },
       tests: { 'test/protocol/incremental-histories.test.ts': [], 'test/node/feeds/fed-table.test.ts': [] },
