@@ -43,6 +43,7 @@ import { copyEntry, type DiskDirectory, directoryAt, setEntry, syncEntry } from 
 import { awaitProcess, remoteHandle } from './handle.js';
 import { SimulatedNetwork } from './network.js';
 import { outside, Scheduler } from './scheduler.js';
+import type { ManifestChange } from './types.js';
 
 type Rows = Iterable<RowInput<Schema>> | AsyncIterable<RowInput<Schema>> | Dataset;
 
@@ -64,20 +65,6 @@ export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {
   readonly machine?: object | undefined;
   readonly onLog?: (bank: string, level: keyof Logger, event: string, fields: LogFields) => void;
   readonly onError?: (bank: string, error: Error) => void;
-}
-
-/**
- * The differences between a manifest and its successor. Each member lists banks by name.
- * @category Testing
- * @experimental
- */
-export interface ManifestChange {
-  /** The banks that join. */
-  readonly add?: readonly string[] | undefined;
-  /** The banks that leave. */
-  readonly remove?: readonly string[] | undefined;
-  /** The banks that get new keys. */
-  readonly rotate?: readonly string[] | undefined;
 }
 
 /** A manifest with the secrets of its banks, and its first epoch. */

@@ -5,6 +5,5 @@
  * @module concordat/testing
  */
 
-export type { ManifestChange } from './cluster.js';
 export { createTestConsortium } from './test-consortium.js';
-export type { TestConsortium, TestConsortiumOptions } from './types.js';
+export type { ManifestChange, TestConsortium, TestConsortiumOptions } from './types.js';

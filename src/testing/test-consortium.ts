@@ -14,8 +14,8 @@ import { Random } from '../protocol/local/random.js';
 import { OPRF_STRATEGIES, resolveAdversary } from '../sim/adversaries/adversaries.js';
 import type { Adversary } from '../sim/adversaries/adversary.js';
 import { expectBankNames } from '../sim/simulate/test-manifest.js';
-import { Cluster, type ClusterOptions, type ManifestChange, type SimulatedNode } from './cluster.js';
-import type { TestConsortium, TestConsortiumOptions } from './types.js';
+import { Cluster, type ClusterOptions, type SimulatedNode } from './cluster.js';
+import type { ManifestChange, TestConsortium, TestConsortiumOptions } from './types.js';
 
 /** The errors of a test consortium. */
 export type TestConsortiumError =

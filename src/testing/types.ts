@@ -10,7 +10,20 @@ import type { RecordsRequest } from '../node/service/records-function.js';
 import type { StateMachine } from '../replication/core/operations/state-machine.js';
 import type { AdversaryName } from '../sim/adversaries/adversaries.js';
 import type { Adversary } from '../sim/adversaries/adversary.js';
-import type { ManifestChange } from './cluster.js';
+
+/**
+ * The differences between a manifest and its successor. Each member lists banks by name.
+ * @category Testing
+ * @experimental
+ */
+export interface ManifestChange {
+  /** The banks that join. */
+  readonly add?: readonly string[] | undefined;
+  /** The banks that leave. */
+  readonly remove?: readonly string[] | undefined;
+  /** The banks that get new keys. */
+  readonly rotate?: readonly string[] | undefined;
+}
 
 /**
  * The options of {@link createTestConsortium}. `S` is the schema, and `Name` the union of the banks' names.
