@@ -136,6 +136,7 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
 /**
  * Returns the files that the ledger needs in an epoch's folder. They are as confidential as `reconciled.csv`,
  * and never served over HTTP.
+ * @internal
  */
 export function ledgerFiles(
   manifest: Manifest,
@@ -164,7 +165,7 @@ export function ledgerFiles(
   return files.set(OBSERVATIONS_FILE, `${JSON.stringify(observe(manifest, bank, outcome))}\n`);
 }
 
-/** Returns a bank's observations of the breaks of an epoch. */
+/** @internal Returns a bank's observations of the breaks of an epoch. */
 export function observe({ schema }: Manifest, bank: string, outcome: Pick<Outcome, 'breaks'>): Observations {
   const redactor = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
