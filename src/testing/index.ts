@@ -3,6 +3,8 @@
  * with its disk and links in memory and a virtual clock.
  *
  * @module concordat/testing
+ * @categoryDescription Testing
+ * Start a consortium in memory, control its clock, and inject faults.
  */
 
 export { createTestConsortium } from './test-consortium.js';
