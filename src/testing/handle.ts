@@ -34,7 +34,7 @@ function remote<T extends object>(process: SimulatedProcess, target: T): T {
   /** Handles the step of an iterator. A result's rows are streams that read the bank's disk later. */
   const withRemoteStreams = (step: unknown): unknown => {
     if (!isObject(step) || !isObject(step.value)) return step;
-    const members = Object.getOwnPropertyDescriptors(step.value);
+    const members: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(step.value);
     const streams = Object.values(members).filter(({ value }) => isStream(value));
     for (const member of streams) member.value = remote(process, member.value);
     return streams.length === 0 ? step : { ...step, value: Object.defineProperties({}, members) };
