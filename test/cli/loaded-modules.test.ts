@@ -10,6 +10,15 @@ import { writeConsortium } from './small-consortium.js';
 /** The commands that always run the simulator or one of its adversaries. */
 const SIMULATING = ['simulate', 'sweep', 'decide', 'compare', 'match'];
 
+/** The modules of the commands that lie with their jobs. */
+const JOB_COMMANDS: Readonly<Record<string, string>> = {
+  match: 'matching/cli/match.js',
+  decide: 'replication/cli/decide.js',
+  compare: 'replication/cli/compare.js',
+};
+const isCommand = (file: string): boolean =>
+  file.startsWith('cli/commands/') || Object.values(JOB_COMMANDS).includes(file);
+
 const folder = new Folder();
 beforeAll(() => build());
 afterAll(() => folder.remove());
@@ -62,7 +71,7 @@ describe('the command line', () => {
     expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
     for (const name of names) {
       const loaded = loadedBy('help', name);
-      expect(loaded.filter((file) => file.startsWith('cli/commands/'))).toEqual([`cli/commands/${name}.js`]);
+      expect(loaded.filter(isCommand)).toEqual([JOB_COMMANDS[name] ?? `cli/commands/${name}.js`]);
       if (!SIMULATING.includes(name)) expect(simulatorIn(loaded), name).toEqual([]);
     }
   }, 300_000);
