@@ -2,7 +2,7 @@
 
 import { Random } from '../../../src/protocol/local/random.js';
 import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
-import type { ManifestChange } from '../../../src/testing/cluster.js';
+import type { ManifestChange } from '../../../src/testing/types.js';
 
 export const DELTA = 200;
 /** The time between two epochs. */
