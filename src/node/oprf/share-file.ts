@@ -18,7 +18,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
-import { expectPermissions, readJson } from '../../system/input.js';
+import { expectPermissions, readInput, readJson } from '../../system/input.js';
 import { createFiles, makeDirectory, SECRET_FILE } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 
@@ -113,6 +113,9 @@ export function eraseSecret(path: string): void {
   });
 }
 
+/** Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in it. */
+const isErased = (path: string): boolean => !existsSync(path) || readInput(path).includes(0);
+
 /**
  * Stores a share.
  * @param after the OPRF terms of the manifest in force, if `terms` belong to a successor manifest
@@ -141,7 +144,7 @@ export function readShare(
 ): Uint8Array {
   if (!oprf) inputError(folder, 'the manifest has no OPRF key');
   const path = shareFile(folder, oprf, bank);
-  if (!existsSync(path))
+  if (isErased(path))
     inputError(
       path,
       'the share of the OPRF key is missing; if it is lost, `concordat rotate refresh --lost-share` gives another',
@@ -202,7 +205,7 @@ export function readShareIfPresent(
   try {
     return readShare(folder, manifest, bank, secrets);
   } catch (error) {
-    if (!manifest.oprf || existsSync(shareFile(folder, manifest.oprf, bank))) throw error;
+    if (!manifest.oprf || !isErased(shareFile(folder, manifest.oprf, bank))) throw error;
     onMissing((error as Error).message);
     return null;
   }
