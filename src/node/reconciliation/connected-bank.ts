@@ -79,7 +79,10 @@ export async function openConnectedBank(
     receivers: {
       receipts: (from, bytes) => collector.receive(from, bytes),
       'start-barrier': (from, bytes) => session.step({ type: 'message', from, bytes }),
-      succession: (from, bytes) => session.step({ type: 'forwarded', from, bytes }),
+      succession: (from, bytes) => {
+        collector.onDeparted(from);
+        session.step({ type: 'forwarded', from, bytes });
+      },
     },
     runs: session.runs,
     onOutput: (event) => session.onOutput(event),

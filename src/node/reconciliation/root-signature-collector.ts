@@ -68,6 +68,8 @@ export class RootSignatureCollector {
   /** The rounds by epoch. Null marks an epoch that the store has pruned. */
   readonly #rounds = new Map<number, Round | null>();
   readonly #arrived = new Map<number, Map<number, Uint8Array>>();
+  /** The banks that have moved to the next manifest. Their links stay up, but only to forward it. */
+  readonly #departed = new Set<number>();
   #next: number;
   #retryAt = 0;
 
@@ -88,6 +90,11 @@ export class RootSignatureCollector {
       );
       this.host.wake();
     }
+  }
+
+  /** Stops waiting for a bank that has left this manifest, and so answers no request. */
+  onDeparted(bank: number): void {
+    this.#departed.add(bank);
   }
 
   /** Returns whether the links should stay open for the signatures of the epoch before `next`. */
@@ -160,7 +167,8 @@ export class RootSignatureCollector {
     }
     if (signatures.size > round.saved) this.#save(epoch, signatures);
     round.saved = signatures.size;
-    if (round.saved >= manifest.quorum || !linked.some((bank) => awaited.has(bank)))
+    const mayAnswer = (bank: number) => awaited.has(bank) && !this.#departed.has(bank);
+    if (round.saved >= manifest.quorum || !linked.some(mayAnswer))
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
   }
 
