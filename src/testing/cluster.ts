@@ -82,8 +82,6 @@ export class SimulatedNode {
   readonly computer: SimulatedComputer;
   /** The handle of the latest process that has started. */
   handle: BankHandle | null = null;
-  /** The same bank, to be called only inside its process. */
-  running: RunningBank | null = null;
   adversary: Adversary | null = null;
   /** The value of `--log` that the operator gives, until the node has been in service with it. */
   statedLog: 'new' | 'lost' | undefined = 'new';
@@ -197,7 +195,6 @@ export class SimulatedNode {
     });
     const bank = await awaitProcess(process, starting);
     const handle = remoteHandle(process, bank);
-    this.running = bank;
     this.handle = handle;
     await awaitProcess(
       process,

@@ -32,6 +32,11 @@ const ACKNOWLEDGEMENT_MS = 50;
 const NO_TRAFFIC = { messages: 0, bytes: 0, framedBytes: 0 };
 const NO_REFUSALS = Object.fromEntries(Object.keys(LINK_REFUSALS).map((reason) => [reason, 0]));
 
+function canLink(one: Membership, other: Membership): boolean {
+  if (one.dial === false && other.dial === false) return false;
+  return equalBytes(one.manifest.consortiumId, other.manifest.consortiumId);
+}
+
 /** One direction of a link. */
 class Outbox {
   /** The other end, while the link is up. */
@@ -84,6 +89,8 @@ class Endpoint implements PeerTransport {
   receive: Receive | null = null;
   readonly outboxes: readonly Outbox[];
   readonly #index: number;
+  /** The banks that can be reached, but have no links under this manifest. */
+  #rejecting = new Set<string>();
 
   constructor(
     private readonly network: SimulatedNetwork,
@@ -123,7 +130,7 @@ class Endpoint implements PeerTransport {
         address: bank,
         state: this.outboxes[index]!.peer ? 'up' : 'down',
         since: 0,
-        reason: null,
+        reason: this.#rejecting.has(bank) ? 'rejected' : null,
         connects: 0,
         queuedMessages: 0,
         queuedBytes: 0,
@@ -136,11 +143,14 @@ class Endpoint implements PeerTransport {
     return { listening: null, handshakes: 0, peers, refusals: NO_REFUSALS as LinkStatus['refusals'] };
   }
 
-  /** Brings each link up or down, and tells the process. */
-  relink(peerOf: (bank: string) => Endpoint | null): void {
+  /** Brings each link up or down, given the endpoints that can be reached, and tells the process. */
+  relink(reachable: readonly Endpoint[]): void {
     const { manifest, onEvent } = this.membership;
+    const accepting = reachable.filter(({ membership }) => canLink(this.membership, membership));
+    this.#rejecting = new Set(reachable.map(({ membership }) => membership.bank));
+    for (const { membership } of accepting) this.#rejecting.delete(membership.bank);
     for (const [index, { id: bank }] of manifest.banks.entries()) {
-      const peer = peerOf(bank);
+      const peer = accepting.find(({ membership }) => membership.bank === bank) ?? null;
       const outbox = this.outboxes[index]!;
       if (peer === outbox.peer) continue;
       if (index !== this.#index)
@@ -154,7 +164,7 @@ class Endpoint implements PeerTransport {
 
   #leave(): void {
     this.receive = null;
-    this.relink(() => null);
+    this.relink([]);
     this.network.remove(this);
   }
 }
@@ -209,14 +219,8 @@ export class SimulatedNetwork {
   #relink(): void {
     const endpoints = [...this.#endpoints];
     for (const endpoint of endpoints) {
-      const reachable = endpoints.filter(({ membership }) => this.#canLink(endpoint.membership, membership));
-      endpoint.relink((bank) => reachable.find(({ membership }) => membership.bank === bank) ?? null);
+      const { bank } = endpoint.membership;
+      endpoint.relink(endpoints.filter(({ membership }) => !this.#cuts.has(pairOf(bank, membership.bank))));
     }
-  }
-
-  #canLink(one: Membership, other: Membership): boolean {
-    if (one.dial === false && other.dial === false) return false;
-    if (this.#cuts.has(pairOf(one.bank, other.bank))) return false;
-    return equalBytes(one.manifest.consortiumId, other.manifest.consortiumId);
   }
 }

@@ -67,6 +67,7 @@ export interface ScriptedCampaign {
     | 'feeds'
     | 'inheritance'
     | 'log'
+    | 'nodes'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'

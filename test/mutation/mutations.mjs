@@ -20,6 +20,7 @@ import { inheritance } from './mutations/inheritance.mjs';
 import { linear } from './mutations/linear.mjs';
 import { logReconfiguration } from './mutations/log-reconfiguration.mjs';
 import { matching } from './mutations/matching.mjs';
+import { nodes } from './mutations/nodes.mjs';
 import { oprfClient } from './mutations/oprf-client.mjs';
 import { oprfEpoch } from './mutations/oprf-epoch.mjs';
 import { oprfNode } from './mutations/oprf-node.mjs';
@@ -61,6 +62,7 @@ export const mutations = [
   ...totals,
   ...barrier,
   ...restart,
+  ...nodes,
   ...oprfNode,
   ...dkg,
   ...decisions,

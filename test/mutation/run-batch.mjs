@@ -31,6 +31,7 @@ const NODE_ATTACKS = {
   'barrier-nodes': 'attacks/barrier-nodes.ts',
   'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
+  nodes: '../campaign/nodes/regressions.ts',
   'oprf-node': '../node/oprf/attacks.ts',
   restart: '../node/restart-attacks.ts',
 };

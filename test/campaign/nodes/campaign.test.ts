@@ -1,16 +1,7 @@
-import { expect, it } from 'vitest';
-import { loadCryptography } from './cryptography.js';
-import { runNodes } from './run.js';
-import { drawNodeScenario } from './scenario.js';
+import { it } from 'vitest';
+import { sweep } from '../../sweep.js';
+import { attack, REGRESSIONS, runSeed } from './regressions.js';
 
-const cryptography = await loadCryptography();
+it.each(Object.keys(REGRESSIONS))('%s', attack);
 
-it.each([
-  [39, 'the results folder survives a power failure'],
-  [31, 'the files of a result survive a power failure'],
-  [196, 'the banks go on after the only one with the seal has crashed before sending it'],
-])('seed %i: %s', async (seed) => {
-  const { violations, coverage } = await runNodes(drawNodeScenario(seed), cryptography);
-  expect(violations).toEqual([]);
-  expect(coverage['a power failure'] || coverage['a power failure of all banks']).toBe(true);
-});
+it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', runSeed);

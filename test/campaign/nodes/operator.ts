@@ -1,6 +1,8 @@
 /** Brings a scenario's faults upon a cluster, and does what the operations guides tell an operator to do, and no more. */
 
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { LogFields } from '../../../src/node/service/logger.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
 import type { Fault, NodeScenario } from './scenario.js';
@@ -14,6 +16,8 @@ export class Operator {
   readonly #starting = new Set<SimulatedNode>();
   /** The faults that wait for a change to a disk, with the number of changes that are left until then. */
   readonly #armed = new Map<Fault, number>();
+  /** The position in `generations` of the manifest under which each bank has last listened. */
+  readonly #generations = new Map<string, number>();
   #healAt = 0;
 
   constructor(
@@ -56,6 +60,21 @@ export class Operator {
       const inForce = generations.findLast(({ epoch }) => epoch === 0 || holds(node, epoch))!;
       if (inForce.keyNames.has(node.name)) void this.#start(node);
     }
+  }
+
+  /**
+   * Reads a bank's log. Nodes forward only the latest reconfiguration, so a bank that is further behind is given the
+   * files when it says that it is rejected. Any other bank must recover by itself.
+   */
+  onLog(bank: string, event: string, fields: LogFields): void {
+    const { scheduler, nodes, generations } = this.cluster;
+    if (event === 'listening') {
+      const ids = generations.map(({ manifest }) => toHex(manifest.consortiumId));
+      this.#generations.set(bank, ids.indexOf(fields.consortiumId as string));
+    }
+    if (event !== 'rejected by peers') return;
+    const [ahead] = [...this.#generations].find(([, at]) => at > this.#generations.get(bank)! + 1) ?? [];
+    if (ahead) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(ahead)!));
   }
 
   async #start(node: SimulatedNode): Promise<void> {

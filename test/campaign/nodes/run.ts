@@ -250,6 +250,7 @@ class NodeSimulation {
     const { scheduler, nodes } = this.cluster;
     const text = () => `${bank} logs "${event}" ${JSON.stringify(fields)}`;
     if (process.env.TRACE) console.log(scheduler.now, text());
+    this.#operator.onLog(bank, event, fields);
     if (nodes.get(bank)!.adversary) return;
     const epoch = fields.epoch as number;
     this.#events.add(event);

@@ -1,0 +1,26 @@
+/** The seeds with which the campaign has found a fault. The mutation tests use them too. */
+
+import { attackTitled, once } from '../../mutation/attacks/attack.js';
+import { loadCryptography } from './cryptography.js';
+import { runNodes } from './run.js';
+import { drawNodeScenario } from './scenario.js';
+
+const cryptography = once(loadCryptography);
+
+/** The seeds, by the property that each has violated. */
+export const REGRESSIONS: Readonly<Record<string, number>> = {
+  'the results folder survives a power failure': 39,
+  'the files of a result survive a power failure': 31,
+  'the banks go on after the only one with the seal has crashed before sending it': 196,
+  'a bank starts after a power failure has left its old share half erased': 1111,
+  'a late bank does not wait for signatures from banks that have left the manifest': 1285,
+  'a bank that has missed two manifests says so, and follows once it is given the files': 1531,
+};
+
+/** Runs a seed, and rejects with its first violation. */
+export async function runSeed(seed: number): Promise<void> {
+  const { violations } = await runNodes(drawNodeScenario(seed), await cryptography());
+  if (violations.length > 0) throw new Error(violations[0]);
+}
+
+export const attack = (title: string): Promise<void> => runSeed(attackTitled(REGRESSIONS, title));
