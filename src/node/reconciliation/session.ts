@@ -95,6 +95,8 @@ export class Session {
   #unreadable: string | null = null;
   /** The read for whose answer the barrier waits. */
   #reading: { readonly run: number; readonly since: number } | null = null;
+  /** Whether a run of the current epoch has ended without agreement. */
+  #hasFailedRun = false;
   #abstains = false;
   #statusEpoch = -1;
 
@@ -167,8 +169,15 @@ export class Session {
   /** This bank's own problem, followed by the state of all banks if a due epoch has not begun, or null. */
   get notReadyReason(): string | null {
     const stall = this.barrier.stall(now());
-    const reasons = [this.reader.feed?.problem ?? this.#ownProblem, stall && this.#describe(stall)];
+    const delay = stall ? this.#describe(stall) : this.#retryProblem;
+    const reasons = [this.reader.feed?.problem ?? this.#ownProblem, delay];
     return reasons.filter((reason) => reason !== null).join('; ') || null;
+  }
+
+  /** The problem of an epoch that begins again and again, as when too many banks are ready but sign nothing, or null. */
+  get #retryProblem(): string | null {
+    if (!this.#hasFailedRun) return null;
+    return `epoch ${this.epoch} was not agreed in time and is being retried; check that a quorum of banks can sign`;
   }
 
   /** The reason why this bank could not take part in an epoch now, or null. */
@@ -377,6 +386,7 @@ export class Session {
         if (this.#base) this.#begin(output, node);
         return;
       case 'withdraw':
+        this.#hasFailedRun = true;
         this.dependencies.log.alert('warn', 'records withdrawn', {
           epoch: output.epoch,
           ...runFields(output.run),
@@ -580,6 +590,7 @@ export class Session {
       this.#toBegin = null;
       this.#read = null;
       this.#begun = null;
+      this.#hasFailedRun = false;
       this.#unreadable = null;
       if (this.#reading) this.#reportLateRecords();
       this.#reading = null;
