@@ -18,6 +18,8 @@ export class Operator {
   readonly #armed = new Map<Fault, number>();
   /** The position in `generations` of the manifest under which each bank has last listened. */
   readonly #generations = new Map<string, number>();
+  /** The banks that have logged that their feed is late. */
+  readonly #lateFeeds = new Set<string>();
   #healAt = 0;
 
   constructor(
@@ -62,19 +64,30 @@ export class Operator {
     }
   }
 
-  /**
-   * Reads a bank's log. Nodes forward only the latest reconfiguration, so a bank that is further behind is given the
-   * files when it says that it is rejected. Any other bank must recover by itself.
-   */
+  /** Reads a bank's log. */
   onLog(bank: string, event: string, fields: LogFields): void {
-    const { scheduler, nodes, generations } = this.cluster;
     if (event === 'listening') {
-      const ids = generations.map(({ manifest }) => toHex(manifest.consortiumId));
+      const ids = this.cluster.generations.map(({ manifest }) => toHex(manifest.consortiumId));
       this.#generations.set(bank, ids.indexOf(fields.consortiumId as string));
     }
-    if (event !== 'rejected by peers') return;
+    if (event === 'rejected by peers') this.#onRejected(bank);
+    if (event === 'feed problem' && fields.code === 'FEED_LATE') this.#lateFeeds.add(bank);
+    if (event === 'epoch sealed' && !(fields.inputs as string[]).includes(bank)) this.#onLeftOut(bank);
+  }
+
+  /** Nodes forward only the latest reconfiguration, so a bank that is further behind is given the files. */
+  #onRejected(bank: string): void {
+    const { scheduler, nodes } = this.cluster;
     const [ahead] = [...this.#generations].find(([, at]) => at > this.#generations.get(bank)! + 1) ?? [];
     if (ahead) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(ahead)!));
+  }
+
+  /** A feed reaches a scheduled time only when its bank's clock does, so a slow clock keeps the bank out until it is set. */
+  #onLeftOut(bank: string): void {
+    const { scheduler, nodes } = this.cluster;
+    if (!this.#lateFeeds.has(bank) || scheduler.now <= this.#healAt) return;
+    const offsets = [...nodes.values()].map(({ computer }) => computer.clockOffset);
+    nodes.get(bank)!.computer.clockOffset = Math.max(...offsets);
   }
 
   async #start(node: SimulatedNode): Promise<void> {
