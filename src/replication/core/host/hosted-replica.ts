@@ -338,9 +338,12 @@ export class HostedReplica {
     try {
       // A restart comes first, so that all messages of one step belong to one manifest.
       const restart = this.#dueRestart;
+      const successorTicket = this.#successorTicket;
       if (restart && !this.#stopped) this.#restart(restart);
       for (const input of inputs) if (!this.#stopped) this.#handle(input);
       if (!this.#stopped && this.#isStarted) this.#commit();
+      // The successor is in force only once that is durable.
+      if (restart?.setup && !this.#stopped) this.#answer(successorTicket, []);
     } catch (failure) {
       this.#stopped = true;
       this.#failure = failure;
@@ -481,7 +484,6 @@ export class HostedReplica {
     if (restart.setup) {
       this.#firstStart = this.#createFirstStart(false);
       this.#outbox.output({ type: 'reconfigured', manifest: successor!.id });
-      this.#answer(this.#successorTicket, []);
     }
     this.#handle({ type: 'start' });
   }
