@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
-import { hasLog, type NodeConfig } from '../../node/service/config.js';
+import { hasLog, type NodeConfig, storeFolder } from '../../node/service/config.js';
 import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
@@ -73,7 +73,9 @@ export class ReplicationJob implements Job {
     const { directory, replication } = this.context.setup.config;
     const { previous, chain } = this.context.setup.consortium;
     if (!this.machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return null;
-    const hasNotSwitched = hasLog(directory, previous.chain.epoch) && !hasLog(directory, chain.epoch);
+    // The successor's folder shows the switch even while a lost log is being replaced in it.
+    const hasNotSwitched =
+      hasLog(directory, previous.chain.epoch) && !existsSync(storeFolder(directory, chain.epoch));
     return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : null;
   }
 

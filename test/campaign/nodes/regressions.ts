@@ -15,6 +15,8 @@ export const REGRESSIONS: Readonly<Record<string, number>> = {
   'a bank starts after a power failure has left its old share half erased': 1111,
   'a late bank does not wait for signatures from banks that have left the manifest': 1285,
   'a bank that has missed two manifests says so, and follows once it is given the files': 1531,
+  'a power failure while a lost log is replaced does not return a bank to the previous manifest': 2485,
+  'a log that fails to switch on a full disk releases the links of the successor': 3291,
 };
 
 /** Runs a seed, and rejects with its first violation. */
