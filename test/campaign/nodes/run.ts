@@ -259,6 +259,9 @@ class NodeSimulation {
     if (ACCUSATIONS.includes(event) && fields.peer !== this.scenario.byzantine?.bank)
       this.#violate(`integrity: ${text()}`);
     if (event === 'results written') this.#written.get(bank)!.add(epoch);
+    // One of the two kept results may be from a process that was killed before it could report it.
+    if (event === 'results pruned' && this.scenario.prunes && epoch < this.#roots.length - 2)
+      this.#written.get(bank)!.delete(epoch);
     if (event !== 'epoch sealed') return;
     if (!this.#roots[epoch]) this.#export(epoch + 1);
     this.#roots[epoch] ??= fields.root;
