@@ -44,4 +44,34 @@ export const nodes = [
     attack: 'a bank that has missed',
     alarm: /^termination:/,
   },
+  {
+    name: 'switch-judged-by-log',
+    fault: 'returns to the previous manifest while the successor has no log',
+    guarantee: 'recovery: `--log lost` is applied to the wrong store',
+    edits: [
+      {
+        file: 'replication/node/job.ts',
+        find: '!existsSync(storeFolder(directory, chain.epoch))',
+        replace: '!hasLog(directory, chain.epoch)',
+      },
+    ],
+    campaign: 'nodes',
+    attack: 'a power failure while a lost log',
+    alarm: /LOG_MISSING/,
+  },
+  {
+    name: 'switch-answered-before-write',
+    fault: 'reports a switch of manifest before it is durable',
+    guarantee: 'termination: abandoned links take the messages of the next session',
+    edits: [
+      {
+        file: 'replication/core/host/hosted-replica.ts',
+        find: 'this.#firstStart = this.#createFirstStart(false);',
+        replace: 'this.#firstStart = this.#createFirstStart(false); this.#answer(this.#successorTicket, []);',
+      },
+    ],
+    campaign: 'nodes',
+    attack: 'a log that fails to switch',
+    alarm: /^termination:/,
+  },
 ];
