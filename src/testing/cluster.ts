@@ -282,7 +282,8 @@ export class SimulatedNode {
 
 /** Reads a stream of rows to its end, because it may wait for the real computer. */
 async function collected(rows: Rows): Promise<RowInput<Schema>[] | Dataset> {
-  if (rows instanceof Dataset || Array.isArray(rows)) return rows;
+  // The node explains what is wrong with a missing answer.
+  if (!rows || rows instanceof Dataset || Array.isArray(rows)) return rows;
   const all = [];
   for await (const row of rows) all.push(row);
   return all;

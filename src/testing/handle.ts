@@ -56,6 +56,10 @@ export function remoteHandle(process: SimulatedProcess, bank: BankHandle): BankH
   const own: Partial<BankHandle> = {
     close,
     [Symbol.asyncDispose]: close,
+    apply(changes, watermark) {
+      if (!process.isAlive) throw crashError();
+      calls.apply(changes, watermark);
+    },
     status() {
       const status = calls.status();
       if (process.isAlive || status.state === 'closed') return status;

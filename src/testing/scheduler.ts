@@ -41,6 +41,7 @@ export class Scheduler {
   /** The functions that reject the pending calls of `until`. */
   readonly #waiters = new Set<(error: unknown) => void>();
   #holds = 0;
+  #ignoresHolds = false;
   #isStepPending = false;
   #end: { readonly error: unknown } | null = null;
 
@@ -88,6 +89,12 @@ export class Scheduler {
     return scopes.run({ release }, work).finally(release);
   }
 
+  /** Lets time move from now on, even if work that holds it never ends. */
+  ignoreHolds(): void {
+    this.#ignoresHolds = true;
+    this.#wake();
+  }
+
   /** Ends the simulation, and rejects all waits with `error`. No simulated process may be waiting for the real computer. */
   async close(error: unknown): Promise<void> {
     if (this.#end) return;
@@ -99,7 +106,7 @@ export class Scheduler {
   }
 
   get #mayStep(): boolean {
-    return this.#waiters.size > 0 && this.#holds === 0 && !this.#end;
+    return this.#waiters.size > 0 && (this.#holds === 0 || this.#ignoresHolds) && !this.#end;
   }
 
   #wake(): void {

@@ -1,13 +1,13 @@
 import { loadSuite } from '../consortium/manifest/load-suite.js';
 import { oprfLimitsFor } from '../consortium/manifest/profile.js';
 import { toHex } from '../crypto/encoding/bytes.js';
-import { ConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
 import { Dataset } from '../data/records/dataset.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
 import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
-import { expectCanSucceed } from '../node/jobs/registry.js';
+import { expectCanSucceed, kindOf } from '../node/jobs/registry.js';
 import { epochFolder } from '../node/ledger/files.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import { Random } from '../protocol/local/random.js';
@@ -111,6 +111,12 @@ async function clusterOptionsOf(
     seed = 1,
   } = options;
   expectBankNames(banks);
+  expectKnownOptions(parameters, {
+    delta: true,
+    statistics: true,
+    maxDifferences: true,
+    disclosureRateLimit: true,
+  });
   expectKnownOptions(config, {
     epochs: true,
     keepEpochs: true,
@@ -205,7 +211,10 @@ class RunningConsortium implements TestConsortium {
       for (const node of this.#running.filter(({ handle }) => !asked.has(handle))) {
         if (statusOf(node).epoch !== epoch) continue;
         asked.add(node.handle);
-        await node.handle!.requestEpoch();
+        await node.handle!.requestEpoch().catch((error) => {
+          // The other banks go on without one that crashes or closes meanwhile.
+          if (!isConcordatError(error, 'BANK_CLOSED')) throw error;
+        });
       }
       const complete = this.#honest.find((node) => stateAt(node) === 'complete');
       return complete && this.#honestPeersOf(complete).every(stateAt) && complete;
@@ -222,6 +231,8 @@ class RunningConsortium implements TestConsortium {
     const { scheduler, network } = this.#cluster;
     const node = this.#nodeOf(bank);
     if (options.loseDisk) node.replaceDisk();
+    // A joining bank needs the reconfigurations that lead to its manifest.
+    if (!node.handle) for (const member of this.#started) node.copyReconfigurations(member);
     this.banks[bank] = await node.start();
     // The links come up within this time.
     await scheduler.advance(network.maxLatencyMs);
@@ -240,6 +251,9 @@ class RunningConsortium implements TestConsortium {
 
   makeByzantine(bank: string, strategy: string | Adversary): void {
     const adversary = resolveAdversary(strategy);
+    const { takesRecords, unit } = kindOf(this.#cluster.generations[0]!.manifest.schema);
+    if (!takesRecords || unit !== 'epoch')
+      optionError('adversary', 'attacks only epochs, and these banks run none');
     if (adversary.core || adversary.claims || OPRF_STRATEGIES.includes(adversary.name))
       optionError(
         'adversary',
@@ -256,7 +270,8 @@ class RunningConsortium implements TestConsortium {
     expectCanSucceed(inForce.manifest.schema);
     const { add = [], remove = [], rotate = [] } = change;
     for (const [option, names] of Object.entries({ add, remove, rotate }))
-      if (!Array.isArray(names)) optionError(option, 'is not a list of names');
+      if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
+        optionError(option, 'is not a list of names');
     for (const bank of add)
       if (cluster.nodes.has(bank)) optionError('add', `names ${bank}, which is not new`);
     for (const bank of [...remove, ...rotate])
@@ -268,16 +283,14 @@ class RunningConsortium implements TestConsortium {
     for (const bank of inForce.keyNames.keys()) this.#nodeOf(bank).consentTo(next);
     const hasSwitched = (node: SimulatedNode): boolean =>
       statusOf(node).consortiumId === toHex(next.manifest.consortiumId);
-    const first = await this.#until('the new manifest is not in force', () => this.#honest.find(hasSwitched));
-    for (const bank of add) {
-      this.#nodeOf(bank).copyReconfigurations(first);
-      await this.restart(bank);
-    }
+    await this.#until('the new manifest is not in force', () => this.#honest.find(hasSwitched));
+    for (const bank of add) await this.restart(bank);
     // The other banks switch within a round of messages.
     await cluster.scheduler.advance(2 * next.manifest.parameters.delta);
   }
 
   close(): Promise<void> {
+    this.#cluster.scheduler.ignoreHolds();
     // Closing the banks first ends a service's loop over results without an error.
     this.#closing ??= Promise.all(this.#running.map(({ handle }) => handle!.close({ force: true }))).then(
       () => this.#cluster.close(),
@@ -321,8 +334,9 @@ class RunningConsortium implements TestConsortium {
     failure: string,
     find: () => T | false | undefined | Promise<T | false | undefined>,
   ): Promise<T> {
-    const { scheduler, generations } = this.#cluster;
-    const limitMs = PATIENCE * generations[0]!.manifest.parameters.delta;
+    const { scheduler, generations, options } = this.#cluster;
+    const gatherMs = options.configOf(options.banks[0]!).epochs?.gatherMs ?? 0;
+    const limitMs = gatherMs + PATIENCE * generations[0]!.manifest.parameters.delta;
     this.#lastErrors.clear();
     for (let waited = 0; waited < limitMs; waited += POLL_MS) {
       const found = await find();

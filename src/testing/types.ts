@@ -86,8 +86,8 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   };
   /**
    * Requests an epoch at every running bank, and returns the result of an honest one. Honest banks that are linked to
-   * that one have the result by then too.
-   * @throws `TEST_STALLED` with each bank's problems, if that takes more than 300Δ of virtual time
+   * that one have the result by then too. Read its rows and changes before that bank crashes or closes.
+   * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time
    */
   runEpoch(): Promise<CompleteEpoch<S>>;
   /** Cuts a bank's power. Writes that were not synced may be lost, and calls on its handle reject with `BANK_CLOSED`. */
@@ -104,13 +104,14 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   heal(): void;
   /**
    * Lets a bank attack the epochs from now on, with a strategy of `concordat/sim`. It stays honest in the OPRF and the other jobs.
-   * @throws `ADVERSARY_UNKNOWN`; `OPTION_INVALID` for the few built-in strategies that only `simulate` can run
+   * @throws `ADVERSARY_UNKNOWN`; `OPTION_INVALID` if only `simulate` can run the strategy, or the banks run no epochs
    */
   makeByzantine(bank: string, adversary: AdversaryName | Adversary): void;
   /**
    * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
    * consortium with a table must have sealed an epoch under its present manifest.
-   * @throws `TEST_STALLED`, `OPTION_INVALID`
+   * @throws `OPTION_INVALID`; `TEST_STALLED`, after which the consent stands, and `restart` starts a joining bank once
+   * the others have switched
    */
   changeManifest(change: ManifestChange): Promise<void>;
   /** Closes all banks, and frees their memory. `await using` calls it. */

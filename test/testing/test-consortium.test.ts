@@ -58,6 +58,7 @@ describe('the handles', () => {
   it('run the log and decisions without a table, also under a new manifest', async () => {
     const consortium = await create({ schema: undefined, records: undefined, machine });
     const { banks } = consortium;
+    expect(() => consortium.makeByzantine('west', 'silent')).toThrow('these banks run none');
     const note = [{ kind: 'note', schema: 1, payload: new Uint8Array() }];
     await banks.north.log.submit(note);
     await banks.north.decisions.vote({ id: 'q', subject: 's', choice: 'approve' });
@@ -127,12 +128,56 @@ describe('faults', () => {
     consortium.crash('west');
     await expect(waiting).rejects.toMatchObject({ code: 'BANK_CLOSED' });
     await expect(west.requestEpoch()).rejects.toMatchObject({ code: 'BANK_CLOSED' });
+    expect(() => west.apply([], consortium.clock.now)).toThrow('the bank has crashed');
     expect(west.status().state).toBe('failed');
     await consortium.runEpoch();
     const restarted = await consortium.restart('west', { loseDisk });
     await consortium.runEpoch();
     expect(restarted.status().epoch).toBe(3);
     expect((await restarted.results().next()).value!.state).toBe(loseDisk ? 'seal-only' : 'complete');
+  });
+
+  it('an epoch goes on without a bank that crashes while it is asked', async () => {
+    const consortium = await create();
+    const result = consortium.runEpoch();
+    consortium.crash('north');
+    expect((await result).epoch).toBe(0);
+  });
+
+  it('an epoch waits all of gatherMs for a bank whose source returns nothing', async () => {
+    const errors: string[] = [];
+    const consortium = await create({
+      parameters: { statistics: 'none', delta: 20 },
+      config: { epochs: { gatherMs: 7000 } },
+      records: (bank) => (bank === 'west' ? (undefined as never) : rowsWith('1.00')),
+      onError: ({ message }) => errors.push(message),
+    });
+    expect((await consortium.runEpoch()).epoch).toBe(0);
+    expect(errors[0]).toContain('records must return an array');
+  });
+
+  it('the consortium closes although a source never answers', async () => {
+    let onRead = (): void => {};
+    const consortium = await create({ records: () => new Promise<never>(() => onRead()) });
+    const outcome = consortium.runEpoch().catch((error) => error);
+    await new Promise<void>((resolve) => {
+      onRead = resolve;
+    });
+    await consortium.close();
+    expect(await outcome).toMatchObject({ code: 'BANK_CLOSED' });
+  });
+
+  it('a bank can join after its change of manifest has stalled', async () => {
+    const consortium = await create({ parameters: { statistics: 'none', delta: 20 } });
+    await consortium.runEpoch();
+    consortium.cut('east');
+    consortium.cut('west');
+    await expect(consortium.changeManifest({ add: ['central'] })).rejects.toMatchObject({
+      code: 'TEST_STALLED',
+    });
+    consortium.heal();
+    await consortium.runEpoch();
+    expect((await consortium.restart('central')).status().state).toBe('open');
   });
 
   it('a stall names the problems of each bank, and ends when the links heal', async () => {
@@ -175,7 +220,9 @@ it('refuses wrong options and names', async () => {
   await expect(create({ records: undefined })).rejects.toThrow('records and schema must be given together');
   await expect(create({ records: { north: [] } as never })).rejects.toThrow('for south');
   await expect(create({ config: { keepResults: 0 } })).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
+  await expect(create({ parameters: { detla: 1 } as never })).rejects.toThrow('detla is not an option');
   const consortium = await create();
+  await expect(consortium.changeManifest({ add: [3 as never] })).rejects.toThrow('not a list of names');
   expect(() => consortium.crash('nord')).toThrow('nord is not one of north, south, east, west');
   expect(() => consortium.makeByzantine('west', 'split-brain')).toThrow('only simulate');
   await expect(consortium.changeManifest({ remove: ['west'] })).rejects.toThrow('call runEpoch first');
