@@ -6,7 +6,9 @@
  * an attempt failed, and does not renew a subscription that the server refused.
  */
 
-import { isIP } from 'node:net';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { NatsConnection, NodeConnectionOptions } from '@nats-io/transport-node';
 import { toHex, utf8 } from '../../../crypto/encoding/bytes.js';
@@ -34,6 +36,8 @@ const FIRST_RETRY_MS = 100;
 const LAST_RETRY_MS = 2000;
 /** The time that a server has to accept a connection, and the interval of pings. Two missed pings end a connection. */
 const ANSWER_MS = 10_000;
+/** The diagnostics channel on which Node.js announces each outgoing socket. */
+const NEW_SOCKETS = 'net.client.socket';
 /** The size limit of a file of credentials or certificates. */
 const MAX_FILE_BYTES = 1 << 20;
 
@@ -135,6 +139,40 @@ export function requireTls(options: NodeConnectionOptions, host: string): NodeCo
   };
 }
 
+/**
+ * Makes one attempt to connect, and closes its sockets unless it succeeds. The client does not expose a socket before
+ * it is connected, so the attempt takes those that Node.js announces in its own asynchronous context.
+ */
+async function connectOnce(
+  client: NatsClient,
+  options: NodeConnectionOptions,
+  signal: AbortSignal,
+): Promise<NatsConnection> {
+  const attempt = new AsyncLocalStorage<true>();
+  let socket: Socket | undefined;
+  const closeSocket = (): void => void socket?.destroy();
+  const onSocket = (message: unknown): void => {
+    if (!attempt.getStore()) return;
+    // The client dials the addresses of a name in turn, so it has given up the previous socket.
+    closeSocket();
+    ({ socket } = message as { socket: Socket });
+    if (signal.aborted) queueMicrotask(closeSocket);
+  };
+  subscribe(NEW_SOCKETS, onSocket);
+  signal.addEventListener('abort', closeSocket);
+  try {
+    return await attempt.run(true, () => client.connect(options));
+  } catch (error) {
+    closeSocket();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', closeSocket);
+    unsubscribe(NEW_SOCKETS, onSocket);
+    // Following contexts slows every promise of the process.
+    attempt.disable();
+  }
+}
+
 /** Keeps one bank connected to any of the servers until it is closed. Messages are dropped while none answers. */
 export class NatsPipe implements MessagePipe {
   readonly #closing = new AbortController();
@@ -176,10 +214,8 @@ export class NatsPipe implements MessagePipe {
       const server = servers[attempt % servers.length]!;
       let problem = 'the connection has ended';
       try {
-        const connection = await client.connect({
-          ...connectionOptions(client, this.settings, server),
-          name: bank,
-        });
+        const options = { ...connectionOptions(client, this.settings, server), name: bank };
+        const connection = await connectOnce(client, options, signal);
         await this.#serve(connection, server, handler, bank).finally(() => connection.close());
         retryMs = FIRST_RETRY_MS;
       } catch (error) {
