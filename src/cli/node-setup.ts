@@ -177,6 +177,7 @@ export function defineSetupCommands(node: Command): void {
   creating('join')
     .description('Generate keys, join a running consortium, and write node.json.')
     .option('--machine <file>', 'the state machine of the replicated log, if the consortium has one')
+    .option('--nats <server...>', 'the NATS servers, if the consortium uses NATS')
     .addHelpText('after', JOIN_HELP)
     .action(joinConsortium);
   changing('add-bank')
@@ -299,10 +300,18 @@ function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSch
   return schemas[0]!;
 }
 
+interface JoinFlags extends InitFlags {
+  readonly machine?: string;
+  readonly nats?: string[];
+}
+
 /** Makes the successor manifest together with the members, waits until it is in force, and creates the node's folder. */
-async function joinConsortium(flags: InitFlags & { readonly machine?: string }): Promise<void> {
+async function joinConsortium(flags: JoinFlags): Promise<void> {
   const bank = expectName(flags.bank, '--bank');
   const machine = flags.machine && resolve(flags.machine);
+  const servers = flags.nats;
+  const { issues } = v.safeParse(v.optional(sharedNatsSchema.entries.servers), servers);
+  if (issues) usageError(`--nats ${issues[0].message}`);
   for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
   const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
   const folder = new NewNodeFolder(flags, exchange);
@@ -313,7 +322,7 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
     warn(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
     const file = invitationFile(exchange);
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
-    const { inForce, roles, peers, transport, nats, epochs, services } = invitation;
+    const { inForce, roles, peers, transport, natsPrefix, epochs, services } = invitation;
     const isInvited = transport !== 'tls' || Object.hasOwn(peers, bank);
     if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
@@ -323,6 +332,14 @@ async function joinConsortium(flags: InitFlags & { readonly machine?: string }):
           ? '--machine: the consortium has no replicated log'
           : '--machine is required: the consortium has a replicated log',
       );
+    // Nor does it name servers, which would receive this bank's credentials.
+    if ((transport === 'nats') !== Boolean(servers))
+      usageError(
+        servers
+          ? '--nats: the consortium does not use NATS'
+          : '--nats is required: ask a member for the servers, over a channel that authenticates it',
+      );
+    const nats = servers && { servers, prefix: natsPrefix };
     if (flags.data && !kindOf(inForce.manifest.schema).takesRecords)
       usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);

@@ -1,6 +1,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, nkeys } from '@nats-io/transport-node';
@@ -104,6 +105,29 @@ it('a node logs in only after it has seen a certificate for its server', () => {
   expect(logIn).not.toThrow();
 });
 
+it.each(['times out', 'is cancelled'])(
+  'an attempt that %s before the greeting closes its socket',
+  async (end) => {
+    const silent = createServer().listen(0, '127.0.0.1');
+    await once(silent, 'listening');
+    const { port } = silent.address() as AddressInfo;
+    const pipe = new NatsPipe({ servers: [`nats://127.0.0.1:${port}`], prefix: 'x' }, () => {});
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(async () => {
+      await pipe.close();
+      vi.useRealTimers();
+      silent.close();
+    });
+    await pipe.onMessage(() => {}, 'a');
+    const [socket] = await once(silent, 'connection');
+    const closed = once(socket.resume(), 'close');
+    if (end === 'times out') await vi.advanceTimersByTimeAsync(10_000);
+    else await pipe.close();
+    await closed;
+    expect(pipe.isConnected).toBe(false);
+  },
+);
+
 describe('over a real NATS server', () => {
   let port: number;
   let server: Awaited<ReturnType<typeof startServer>>;
@@ -163,7 +187,7 @@ describe('over a real NATS server', () => {
     for (const { closed, stderr } of banks) expect(await closed, stderr).toEqual([0, null]);
   });
 
-  it('a bank joins without an address, and gets the servers but no credentials', {
+  it('a bank joins without an address, through the servers that its operator names', {
     timeout: 300_000,
   }, async () => {
     build();
@@ -182,11 +206,16 @@ describe('over a real NATS server', () => {
     await world.sealed('a', 0);
     const node = (words: string) =>
       start(process.execPath, [BUNDLED_CLI, 'node', ...words.split(' ')], world.path);
-    const joining = node('join --bank e --data a/data.csv --kdf-cost 10 --password-file password');
-    const fingerprint = await until(() => /fingerprint of e: (\w+)/.exec(joining.stderr)?.[1]);
+    const joinCommand = 'join --bank e --data a/data.csv --kdf-cost 10 --password-file password';
+    const unnamed = node(joinCommand);
+    const fingerprint = await until(() => /fingerprint of e: (\w+)/.exec(unnamed.stderr)?.[1]);
     const adding = node(`add-bank e --config a/node.json --epoch 1 --fingerprint ${fingerprint}`);
+    expect((await unnamed.closed)[0]).toBe(2);
+    expect(unnamed.stderr).toContain('--nats is required');
+    const chosen = `nats://localhost:${port}`;
+    const joining = node(`${joinCommand} --nats ${chosen}`);
     for (const command of [adding, joining]) expect((await command.closed)[0], command.stderr).toBe(0);
-    expect(world.json('e/node.json').nats).toEqual(nats);
+    expect(world.json('e/node.json').nats).toEqual({ ...nats, servers: [chosen] });
     await world.start('e');
     await until(() => world.nodes.get('e')!.service.monitor.status().linked.includes('a'));
   });
