@@ -188,11 +188,13 @@ export class ResultWriter {
       const { manifest, sealed } = result;
       const folder = epochFolder(this.config.results, epoch);
       const seal = sealDocument(manifest, sealed.seal);
-      if (!existsSync(folder)) this.#write(result);
-      else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
-        inputError(folder, 'it has the result of another consortium; move it away');
+      // A node that has lost its progress comes by its pruned epochs again.
+      const kept = folderWithSeal(this.config.results, epoch);
+      if (!existsSync(kept)) this.#write(result);
+      else if ((readJson(join(kept, 'seal.json')) as typeof seal | null)?.value !== seal.value)
+        inputError(kept, 'it has the result of another consortium; move it away');
       // The process that renamed the folder into place may have been killed before it synced the name.
-      else asOutput(folder, () => makeDirectory(folder));
+      else asOutput(kept, () => makeDirectory(kept));
       this.progress.published = epoch + 1;
       this.save();
       this.#pending.delete(epoch);
