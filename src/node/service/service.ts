@@ -13,6 +13,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { NatsPipe } from '../../host/transport/pipe/nats.js';
 import { secureTransport } from '../../host/transport/pipe/secure-transport.js';
+import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
@@ -78,6 +79,8 @@ export class NodeService {
   #opened: ConsortiumConfiguration | null = null;
   /** The links, while all jobs are open. */
   #links: SessionLinks | null = null;
+  /** The monotonic time until which peers may still be leaving the manifest that this node has left. */
+  #switchEndsAt = 0;
   #hasToken = false;
   #isResumed = false;
   #failure: string | null = null;
@@ -201,6 +204,12 @@ export class NodeService {
     return this.#firstOf((job) => job.damage?.(this.#consortium));
   }
 
+  /** The advice for the operator if peers reject the links, or null. Peers that have yet to switch do so for a while. */
+  get #rejection(): string | null {
+    if (monotonicTime() < this.#switchEndsAt) return null;
+    return this.#links?.rejection() ?? null;
+  }
+
   /** The job through which the banks agree on the successor of the manifest in force. */
   get #proposer(): Job {
     const { manifest, successionOf } = this.#consortium;
@@ -248,7 +257,7 @@ export class NodeService {
       this.#isResumed = true;
       this.#failure = null;
       this.log.write('info', 'in service', { [this.#main.unit]: this.#main.current });
-      while (!(await this.#tick(links))) {
+      while (!(await this.#tick())) {
         this.options.onChange?.();
         await this.#sleep(TICK_MS);
         if (failure) throw failure;
@@ -292,11 +301,11 @@ export class NodeService {
   }
 
   /** Does all work that is due, and returns whether the session is over. */
-  async #tick(links: SessionLinks): Promise<boolean> {
+  async #tick(): Promise<boolean> {
     const main = this.#main;
     const { current } = main;
     this.#detectClockJump();
-    const rejection = links.rejection();
+    const rejection = this.#rejection;
     if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();
     await this.#attempt('results not pruned', () => main.prune());
@@ -361,6 +370,8 @@ export class NodeService {
     const { config } = this.#next;
     for (const job of this.jobs) if (job.handOver && !(await job.handOver(consortium, config.peers))) return;
     this.#proposer.onSwitched?.(consortium);
+    // A peer lingers for this long, and is given as long again to open its new links.
+    this.#switchEndsAt = monotonicTime() + 2 * lingerMs(this.#consortium.manifest);
     this.#next = null;
     this.#config = config;
     this.#consortium = consortium;
@@ -437,8 +448,7 @@ export class NodeService {
     const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
     const [failedWork] = this.#retryAt.keys();
-    const linkProblem =
-      this.#nats?.isConnected === false ? 'it has no connection to NATS' : this.#links?.rejection();
+    const linkProblem = this.#nats?.isConnected === false ? 'it has no connection to NATS' : this.#rejection;
     const reason = failedWork ?? linkProblem ?? this.#firstOf((job) => job.notReadyReason);
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
