@@ -367,7 +367,7 @@ export class Bank {
         this.#epochSync.requestHistory();
         break;
       case 'reconfigure':
-        this.#signReconfiguration(input.epoch, input.successor);
+        this.#signReconfiguration(input.epoch, input.successor, input.abandons);
         break;
       case 'history-response':
       case 'pruned':
@@ -401,7 +401,7 @@ export class Bank {
     return this.#wal.abstains(this.#chain.epoch);
   }
 
-  #signReconfiguration(epoch: number, successor: Manifest): void {
+  #signReconfiguration(epoch: number, successor: Manifest, abandons = false): void {
     const { manifest, index } = this.options;
     expectCompatibleSuccessor(manifest, successor);
     // A successor that inherited a lost base could never seal an epoch.
@@ -410,7 +410,7 @@ export class Bank {
         { code: 'RECONFIGURATION_BASE_MISSING', epoch },
         'the successor keeps the sealed table, which this bank has yet to fetch; if no bank has it, declare an empty start',
       );
-    if (!this.base) this.#wal.abandon(epoch);
+    if (abandons || !this.base) this.#wal.abandon(epoch);
     const signature = this.#wal.sign(reconfigurationStatement(epoch, successor));
     this.#outbox.output({ type: 'reconfiguration-signed', epoch, signed: { bank: index, signature } });
   }

@@ -47,6 +47,9 @@ import type { ManifestChange } from './types.js';
 
 type Rows = Iterable<RowInput<Schema>> | AsyncIterable<RowInput<Schema>> | Dataset;
 
+/** The options by which a successor gives up the table or the OPRF key. */
+type Renewal = Pick<ConsortiumOptions, 'emptyStart' | 'newKey'>;
+
 /** The options of a {@link Cluster}. */
 export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {
   readonly banks: readonly string[];
@@ -323,12 +326,16 @@ export class Cluster {
   }
 
   /** Makes a successor of the latest manifest, sets up the joining banks, and gives out keys and shares. Nobody consents yet. */
-  prepareSuccessor({ add = [], remove = [], rotate = [] }: ManifestChange, epoch: number): Generation {
+  prepareSuccessor(
+    { add = [], remove = [], rotate = [] }: ManifestChange,
+    epoch: number,
+    renewal?: Renewal,
+  ): Generation {
     const before = this.generations.at(-1)!;
     const keyNames = new Map(before.keyNames);
     for (const bank of [...add, ...rotate]) keyNames.set(bank, `${bank}/${this.generations.length}`);
     for (const bank of remove) keyNames.delete(bank);
-    const next = this.#deal(keyNames, epoch, before);
+    const next = this.#deal(keyNames, epoch, before, renewal);
     for (const bank of rotate)
       this.nodes.get(bank)!.write(`successors/${epoch}.keystore.json`, { crypto: keyNames.get(bank) });
     this.#distribute(next, before);
@@ -351,10 +358,16 @@ export class Cluster {
     for (const computer of computers) computer.close();
   }
 
-  #deal(keyNames: ReadonlyMap<string, string>, epoch: number, before?: Generation): Generation {
+  #deal(
+    keyNames: ReadonlyMap<string, string>,
+    epoch: number,
+    before?: Generation,
+    renewal?: Renewal,
+  ): Generation {
     const { terms, suite, random } = this.options;
     const consortium = createConsortium({
       ...terms,
+      ...renewal,
       name: 'test',
       ids: [...keyNames.keys()],
       faults: maxFaults(keyNames.size),

@@ -56,6 +56,8 @@ interface PendingEpoch {
 /** A call of `Node.signReconfiguration` that waits for the bank's signature. */
 interface PendingSignature {
   readonly epoch: number;
+  /** Whether the bank gives up the epoch, if it has begun it. */
+  readonly abandons: boolean;
   readonly resolve: (signed: ReconfigurationSignature) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -316,10 +318,14 @@ export class Node {
    * @throws `WAL_CONFLICT` if this bank has signed another successor, or anything in that epoch or a later
    * one; `WAL_TOO_FAR_AHEAD` if that epoch is more than one after the next to be sealed
    */
-  signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
+  signReconfiguration(
+    successor: Manifest,
+    epoch: number,
+    abandons = false,
+  ): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
-      const pending = { epoch, resolve, reject };
+      const pending = { epoch, abandons, resolve, reject };
       this.#reconfigurations.add(pending);
       this.#host.add({ type: 'sign-successor', successor, pending });
     });
@@ -402,7 +408,9 @@ export class Node {
   /** Asks the bank for its signature. A refusal concerns only the caller, but a failed token stops the node. */
   #signSuccessor(successor: Manifest, pending: PendingSignature): Effects[] {
     try {
-      return [this.core.step({ type: 'reconfigure', epoch: pending.epoch, successor })];
+      return [
+        this.core.step({ type: 'reconfigure', epoch: pending.epoch, successor, abandons: pending.abandons }),
+      ];
     } catch (error) {
       if (error instanceof DeviceError) throw error;
       this.#reconfigurations.delete(pending);

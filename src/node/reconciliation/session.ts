@@ -19,6 +19,7 @@ import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { monotonicTime, wallTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
+import { storeFolder } from '../service/config.js';
 import { errorFields } from '../service/logger.js';
 import {
   type ConsortiumConfiguration,
@@ -28,6 +29,7 @@ import {
 } from '../service/reconfiguration.js';
 import { TICK_MS } from '../service/schedule.js';
 import { type EpochRun, RunStore } from '../storage/run-store.js';
+import { basesPath } from '../storage/store.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
@@ -85,7 +87,7 @@ export class Session {
   #lacksBase = false;
   /** The problem and its remedy, if the other banks have failed to supply that base. */
   #baseProblem: string | null = null;
-  /** Whether the bank's votes would let it give up the epoch, as of when it last lacked the base. */
+  /** Whether the bank's votes would let it give up the epoch, as of when it last had a reason to. */
   #mayAbandon = false;
   /** The run that the bank is to begin as soon as it has its base. */
   #toBegin: BeginOutput | null = null;
@@ -191,6 +193,28 @@ export class Session {
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
   }
 
+  get #proposesEmptyStart(): boolean {
+    return this.proposal !== null && !keepsTable(this.consortium.manifest.body, this.proposal.manifest.body);
+  }
+
+  /**
+   * Whether another bank has signed the proposed empty start, and so cannot return to the epoch, and the linked banks
+   * that do not consent are no quorum. The signature is not verified, because a Byzantine bank could make a valid one.
+   */
+  get #isDeserted(): boolean {
+    if (!this.#proposesEmptyStart) return false;
+    const { board } = this.barrier;
+    const { manifest } = this.consortium;
+    const self = manifest.indexOf(this.dependencies.config.bank);
+    const { consortiumId } = this.proposal!.manifest;
+    const consenting = board
+      .banksWith(this.epoch, ({ consent }) => consent !== null && equalBytes(consent.successor, consortiumId))
+      .filter((bank) => bank !== self);
+    const isSigned = consenting.some((bank) => board.statuses.get(bank)!.consent!.signature);
+    const remaining = board.present.filter((bank) => !consenting.includes(bank));
+    return isSigned && remaining.length < manifest.quorum;
+  }
+
   /** Passes an event to the barrier, which acts on it at the next tick. */
   step(input: Exclude<BarrierInput, BarrierTick>): void {
     for (const output of this.barrier.step(input, now()).output) this.#report(output);
@@ -207,9 +231,8 @@ export class Session {
     const { log, monitor } = this.dependencies;
     const { epoch = this.epoch, manifest } = proposal ?? {};
     this.proposal = proposal;
-    const isStranded = this.#baseProblem !== null && this.#mayAbandon;
-    const abandons =
-      isStranded && manifest !== undefined && !keepsTable(this.consortium.manifest.body, manifest.body);
+    const isStranded = this.#baseProblem !== null || this.#isDeserted;
+    const abandons = isStranded && this.#mayAbandon && this.#proposesEmptyStart;
     this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null, abandons });
     const { consent } = this.barrier.status;
     if (!manifest || !consent || !equalBytes(consent.successor, manifest.consortiumId)) return;
@@ -284,6 +307,10 @@ export class Session {
     }
     if (node.oprf) await this.oprf!.poll(node.oprf);
     if (!this.#base) this.#takeBase(node);
+    if (!barrier.status.consent && this.#isDeserted && node.mayAbandon) {
+      this.#mayAbandon = true;
+      this.propose(this.proposal);
+    }
     const facts = this.#facts(connected, mayEnter && epoch === this.epoch && this.#base !== null);
     const { persist, send, output } = barrier.step(facts, now());
     this.#persist(node, persist.at(-1), output.some(({ type }) => type === 'store') ? this.#read : null);
@@ -319,7 +346,7 @@ export class Session {
     this.#mayAbandon = node.mayAbandon;
     if (!base) return;
     // A consent that abandons the epoch must not outlast its reason. The job offers the manifest again.
-    if (this.#baseProblem && this.proposal) this.propose(null);
+    if (this.#baseProblem && this.proposal && !this.#isDeserted) this.propose(null);
     this.#baseProblem = null;
     this.#base = base;
     this.reader.rebase(base);
@@ -346,12 +373,17 @@ export class Session {
   #remedyForLostBase(): string {
     const { epoch } = this;
     const { manifest, chain } = this.consortium;
-    const lastResort = 'restore the file `bases` at one bank, or create the consortium again';
+    const file = basesPath(storeFolder(this.dependencies.config.directory, tableEpochOf(this.consortium)));
+    const lastResort =
+      `stop one bank's node and put back its file of bases (here ${file}) as it was after epoch ${epoch - 1}, ` +
+      'or create a new consortium in empty folders (`concordat node init`)';
     if (epoch === chain.epoch)
       return `${lastResort}, because a manifest cannot be replaced before its first seal`;
-    const emptyStart = `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`)`;
-    if (this.#mayAbandon) return `${emptyStart}, which rebuilds the table from the banks' records`;
-    return `${emptyStart} if ${manifest.quorum} banks have not voted to commit that epoch, as this one has; otherwise ${lastResort}`;
+    return (
+      `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`). ` +
+      `That needs ${manifest.quorum} banks that have not voted to commit the epoch, and this bank ` +
+      `${this.#mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
+    );
   }
 
   #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
@@ -486,6 +518,8 @@ export class Session {
 
   #begin({ epoch, run, isLate }: BeginOutput, node: Node): void {
     const { log, fail, results } = this.dependencies;
+    // A vote to commit would keep the bank from signing the empty start to which it consents.
+    if (this.barrier.status.consent && this.#proposesEmptyStart && !isLate) return;
     this.#toBegin = null;
     this.#stored ??= {
       epoch,
@@ -517,7 +551,8 @@ export class Session {
     try {
       // A bank whose file was removed after it signed gets the reconfiguration from the others.
       if (!successor || !equalBytes(successor.consortiumId, task.successor)) return;
-      if (task.type === 'sign') ({ signature } = await node.signReconfiguration(successor, epoch));
+      if (task.type === 'sign')
+        ({ signature } = await node.signReconfiguration(successor, epoch, this.#proposesEmptyStart));
       else if (
         await storeAssembled(
           this.consortium.manifest,

@@ -77,7 +77,7 @@ export type BarrierInput =
       readonly type: 'consent';
       readonly epoch: number;
       readonly successor: Uint8Array | null;
-      /** True if the epoch cannot go on because nobody supplies its base, so that a `go` no longer binds the bank. */
+      /** True if the epoch cannot go on, as when nobody supplies its base, so that a `go` no longer binds the bank. */
       readonly abandons?: boolean;
     }
   /** The answer to `sign`. The signature is null if the bank could not sign. */

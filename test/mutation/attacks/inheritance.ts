@@ -49,6 +49,15 @@ export async function inheritanceAttacks(): Promise<Attacks> {
     return !refusalOf(() => bank.step({ type: 'reconfigure', epoch: 1, successor }));
   }
 
+  /** Restarts a copy of a bank with its bases too, and asks it to give up epoch 1 for an empty start. */
+  function signsWithBase(net: Net, index: number): boolean {
+    const stored = { chain: net.banks[index]!.chain, log: net.logs[index]!, bases: net.bases[index]! };
+    const bank = new Bank({ manifest, index, secrets: secrets[index]!, suite, ...stored });
+    return !refusalOf(() =>
+      bank.step({ type: 'reconfigure', epoch: 1, successor: empty.manifest, abandons: true }),
+    );
+  }
+
   return {
     'manifests change their terms in any order': () => {
       const { found } = searchSuccessors();
@@ -93,6 +102,8 @@ export async function inheritanceAttacks(): Promise<Attacks> {
           const signs = signsWithoutBase(net, bank, empty.manifest);
           if (signs && hasVoted) violations.add('a bank both votes to commit and signs an empty start');
           if (!signs && !hasVoted) violations.add('an empty start is refused before the vote to commit');
+          if (signsWithBase(net, bank) !== signs)
+            violations.add('a base that comes back changes what is signed');
           if (signsWithoutBase(net, bank, keeping.manifest)) violations.add('a lost base is inherited');
         }
         net.run(100);

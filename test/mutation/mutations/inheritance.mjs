@@ -160,10 +160,25 @@ export const inheritance = [
     name: 'begun-epoch-never-abandoned',
     fault: 'signs no empty start in an epoch that it has begun',
     guarantee: 'termination: a lost base halts the consortium',
-    edits: [{ file: 'protocol/bank.ts', find: 'if (!this.base) this.#wal.abandon(epoch);', replace: '' }],
+    edits: [
+      {
+        file: 'protocol/bank.ts',
+        find: 'if (abandons || !this.base) this.#wal.abandon(epoch);',
+        replace: '',
+      },
+    ],
     campaign: 'inheritance',
     attack: 'all bases are lost',
     alarm: /^an empty start is refused/,
+  },
+  {
+    name: 'returned-base-bars-signature',
+    fault: 'signs no empty start in a begun epoch once it has its base again',
+    guarantee: 'termination: neither the epoch nor the successor has a quorum',
+    edits: [{ file: 'protocol/bank.ts', find: 'abandons || !this.base', replace: '!this.base' }],
+    campaign: 'inheritance',
+    attack: 'all bases are lost',
+    alarm: /^a base that comes back/,
   },
   {
     name: 'committed-epoch-abandoned',
