@@ -1,0 +1,120 @@
+/** Four nodes on simulated computers that reconcile a small CSV file, for tests of the stored table. */
+
+import { onTestFinished } from 'vitest';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { BankConfig } from '../../../src/node/bank/bank-config.js';
+import { epochFolder } from '../../../src/node/ledger/files.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
+import { findEntry } from '../../../src/testing/disk.js';
+import { loadCryptography } from '../../campaign/nodes/cryptography.js';
+
+export const BANKS = 'abcd';
+export const SIZE = 40;
+export const BASES = 'state/from-0/bases';
+
+const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
+const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+const simulatedSignatures = await loadCryptography();
+const POLL_MS = 20;
+const PATIENCE_MS = 60_000;
+
+interface Options extends Pick<ClusterOptions['terms'], 'oprf'>, Partial<Pick<ClusterOptions, 'suite'>> {
+  readonly config?: Partial<BankConfig>;
+}
+
+/** A cluster that ends with its test. Each bank's name is one letter. Without a `suite`, signatures are simulated. */
+export class TableCluster extends Cluster {
+  /** The log events of all banks. */
+  readonly events: string[] = [];
+  readonly errors: Error[] = [];
+
+  constructor({ config, oprf, suite }: Options = {}) {
+    super({
+      ...(suite ? { suite } : simulatedSignatures()),
+      banks: [...BANKS],
+      terms: { schema, oprf, parameters: { delta: 200, statistics: 'none' } },
+      random: new Random(1),
+      startTime: Date.UTC(2026, 0, 1),
+      configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),
+      onLog: (_bank, _level, event) => this.events.push(event),
+      onError: (_, error) => this.errors.push(error),
+    });
+    onTestFinished(() => this.close());
+  }
+
+  node(bank: string): SimulatedNode {
+    return this.nodes.get(bank)!;
+  }
+
+  has(bank: string, name: string): boolean {
+    const node = this.node(bank);
+    return Boolean(findEntry(node.computer.disk, node.path(name)));
+  }
+
+  json(bank: string, name: string) {
+    return JSON.parse(this.node(bank).read(name) ?? 'null');
+  }
+
+  /** Returns an epoch's `epoch.json`, or null. */
+  about(bank: string, epoch: number) {
+    return this.json(bank, `${epochFolder('results', epoch)}/epoch.json`);
+  }
+
+  problems(bank: string): string {
+    return this.node(bank).handle?.status().problems.join('; ') ?? '';
+  }
+
+  async start(banks = BANKS): Promise<void> {
+    for (const bank of banks) await this.node(bank).start();
+  }
+
+  kill(banks = BANKS): void {
+    for (const bank of banks) this.node(bank).computer.crash('kill');
+  }
+
+  /** Lets time pass until a condition holds at all these banks. */
+  async until(banks: string, holds: (bank: string) => unknown): Promise<void> {
+    for (let waited = 0; ![...banks].every(holds); waited += POLL_MS) {
+      if (waited > PATIENCE_MS)
+        throw new Error([holds, ...[...banks].map((bank) => `${bank}: ${this.problems(bank)}`)].join('\n'));
+      await this.scheduler.advance(POLL_MS);
+    }
+  }
+
+  /** Requests an epoch, in which the row with the epoch's number changes. Bank b always differs in row 20. */
+  async request(epoch: number, banks = BANKS): Promise<void> {
+    const rows = Array.from({ length: SIZE }, (_, k) => `${k},${k <= epoch ? 'new' : 'old'}\n`);
+    for (const bank of banks) {
+      const own = bank === 'b' ? rows.with(20, '20,wrong\n') : rows;
+      this.node(bank).write('data.csv', `k,v\n${own.join('')}`);
+    }
+    await this.until(banks, (bank) => this.node(bank).handle!.status().epoch === epoch);
+    for (const bank of banks) await this.node(bank).handle!.requestEpoch();
+  }
+
+  async seal(epoch: number, banks = BANKS): Promise<void> {
+    await this.request(epoch, banks);
+    await this.until(banks, (bank) => this.about(bank, epoch));
+  }
+
+  /** Makes a successor, to which these banks consent. */
+  propose(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): void {
+    const next = this.prepareSuccessor(...successor);
+    for (const bank of banks) this.node(bank).consentTo(next);
+  }
+
+  /** Waits until these banks run under the manifest with this first epoch. */
+  switched(banks: string, epoch: number): Promise<void> {
+    return this.until(
+      banks,
+      (bank) => this.has(bank, `state/from-${epoch}`) && !this.problems(bank).includes('starting'),
+    );
+  }
+
+  change(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): Promise<void> {
+    const [, epoch] = successor;
+    this.propose(banks, ...successor);
+    return this.switched(banks, epoch);
+  }
+}
