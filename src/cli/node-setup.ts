@@ -691,7 +691,9 @@ async function awaitSwitch(
     'it is the consent to another manifest from that epoch; choose a later --epoch',
   );
   const condition = kindOf(consortium.manifest.schema).succession.describeSwitch(epoch);
-  warn(`waiting for the node to switch to the new manifest, which it does when ${condition}`);
+  warn(
+    `waiting for the node to switch to the new manifest, which it can do once ${condition}; if it does not, its log and its page say why`,
+  );
   // The file stays open until the command ends, because the optional SQLite package is slow to release closed ones.
   const state = new StateFile(directory);
   for (; ; await sleep(POLL_MS)) {
