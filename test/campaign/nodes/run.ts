@@ -281,6 +281,11 @@ class NodeSimulation {
       this.cluster.scheduler.after(POLL_MS, () => controller.abort());
       try {
         const { value } = await handle!.results({ after: epoch - 1, signal: controller.signal }).next();
+        const mustHaveRows = epoch === this.#included.get(name);
+        if (value!.epoch !== epoch || (mustHaveRows && value!.state !== 'complete'))
+          this.#violate(
+            `durability: ${name} gives epoch ${value!.epoch}, ${value!.state}, for epoch ${epoch}`,
+          );
         const fault = await checker.check(value!, source === 'feed' ? fedVersions : [epoch]);
         if (fault) this.#violate(`validity: epoch ${epoch} at ${name} ${fault}`);
       } catch (error) {
