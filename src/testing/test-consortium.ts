@@ -14,7 +14,7 @@ import { Random } from '../protocol/local/random.js';
 import { OPRF_STRATEGIES, resolveAdversary } from '../sim/adversaries/adversaries.js';
 import type { Adversary } from '../sim/adversaries/adversary.js';
 import { expectBankNames } from '../sim/simulate/test-manifest.js';
-import { Cluster, type ClusterOptions, type SimulatedNode } from './cluster.js';
+import { Cluster, type ClusterOptions, type Generation, type SimulatedNode } from './cluster.js';
 import type { ManifestChange, TestConsortium, TestConsortiumOptions } from './types.js';
 
 /** The errors of a test consortium. */
@@ -128,6 +128,8 @@ async function clusterOptionsOf(
   if (schema !== undefined && !ArrayBuffer.isView(schema?.digest))
     optionError('schema', 'must come from defineSchema or parseSchema');
   if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
+  if (profile === 'private' && schema && kindOf(schema).defaultProfile === 'shared')
+    optionError('profile', 'cannot be private with this kind of schema');
   loadSqlite();
   return {
     banks,
@@ -161,6 +163,10 @@ function recordsOf({ records, schema, banks }: TestConsortiumOptions): ClusterOp
 }
 
 const statusOf = ({ handle }: SimulatedNode) => handle!.status();
+const runsUnder =
+  ({ manifest }: Generation) =>
+  (node: SimulatedNode): boolean =>
+    statusOf(node).consortiumId === toHex(manifest.consortiumId);
 
 /** The implementation of {@link TestConsortium}. */
 class RunningConsortium implements TestConsortium {
@@ -169,6 +175,8 @@ class RunningConsortium implements TestConsortium {
   readonly #cluster: Cluster;
   /** The message of each bank's last error in the background. */
   readonly #lastErrors = new Map<string, string>();
+  /** The banks that run an adversary of the test's own. */
+  readonly #customAttackers = new Set<string>();
   #closing: Promise<void> | null = null;
 
   constructor(options: ClusterOptions) {
@@ -219,6 +227,10 @@ class RunningConsortium implements TestConsortium {
       const complete = this.#honest.find((node) => stateAt(node) === 'complete');
       return complete && this.#honestPeersOf(complete).every(stateAt) && complete;
     });
+    // An adversary that throws only stops its own bank, so the test would pass without its attack.
+    for (const bank of this.#customAttackers)
+      if (this.#nodeOf(bank).handle?.status().state === 'failed' && this.#lastErrors.has(bank))
+        optionError('adversary', `has stopped ${bank}: ${this.#lastErrors.get(bank)}`);
     return (await first.handle!.results({ after: epoch - 1 }).next()).value as CompleteEpoch;
   }
 
@@ -260,6 +272,7 @@ class RunningConsortium implements TestConsortium {
         `"${adversary.name}" replaces parts of a bank, which only simulate of concordat/sim can do`,
       );
     this.#nodeOf(bank).adversary = adversary;
+    if (typeof strategy !== 'string') this.#customAttackers.add(bank);
   }
 
   async changeManifest(change: ManifestChange): Promise<void> {
@@ -276,14 +289,14 @@ class RunningConsortium implements TestConsortium {
       if (cluster.nodes.has(bank)) optionError('add', `names ${bank}, which is not new`);
     for (const bank of [...remove, ...rotate])
       if (!inForce.keyNames.has(bank)) optionError('bank', `${bank} is not in the manifest`);
+    if (!this.#started.some(runsUnder(inForce)))
+      optionError('change', 'must wait for the previous one, which is not in force');
     if (epoch <= inForce.epoch)
       optionError('change', 'needs a sealed epoch under the present manifest: call runEpoch first');
 
     const next = cluster.prepareSuccessor(change, epoch);
     for (const bank of inForce.keyNames.keys()) this.#nodeOf(bank).consentTo(next);
-    const hasSwitched = (node: SimulatedNode): boolean =>
-      statusOf(node).consortiumId === toHex(next.manifest.consortiumId);
-    await this.#until('the new manifest is not in force', () => this.#honest.find(hasSwitched));
+    await this.#until('the new manifest is not in force', () => this.#honest.find(runsUnder(next)));
     for (const bank of add) await this.restart(bank);
     // The other banks switch within a round of messages.
     await cluster.scheduler.advance(2 * next.manifest.parameters.delta);

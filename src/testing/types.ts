@@ -87,7 +87,8 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   /**
    * Requests an epoch at every running bank, and returns the result of an honest one. Honest banks that are linked to
    * that one have the result by then too. Read its rows and changes before that bank crashes or closes.
-   * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time
+   * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time;
+   * `OPTION_INVALID` if an adversary of your own has thrown
    */
   runEpoch(): Promise<CompleteEpoch<S>>;
   /** Cuts a bank's power. Writes that were not synced may be lost, and calls on its handle reject with `BANK_CLOSED`. */

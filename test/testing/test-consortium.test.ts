@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defineSchema, verifySeal } from '../../src/index.js';
 import type { StateMachine } from '../../src/replication/core/operations/state-machine.js';
+import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import { readText } from '../../src/system/input.js';
 import { createTestConsortium, type TestConsortiumOptions } from '../../src/testing/index.js';
 
@@ -226,4 +227,18 @@ it('refuses wrong options and names', async () => {
   expect(() => consortium.crash('nord')).toThrow('nord is not one of north, south, east, west');
   expect(() => consortium.makeByzantine('west', 'split-brain')).toThrow('only simulate');
   await expect(consortium.changeManifest({ remove: ['west'] })).rejects.toThrow('call runEpoch first');
+});
+
+it('reports an adversary that throws, and a change that is still pending', async () => {
+  const consortium = await create();
+  const accepts = () => {
+    throw new Error('a bug in the attack');
+  };
+  consortium.makeByzantine('west', { ...adversaries.silent, accepts });
+  await expect(consortium.runEpoch()).rejects.toThrow(/has stopped west.*a bug in the attack/);
+  consortium.crash('east');
+  await expect(consortium.changeManifest({ rotate: ['north'] })).rejects.toMatchObject({
+    code: 'TEST_STALLED',
+  });
+  await expect(consortium.changeManifest({ rotate: ['south'] })).rejects.toThrow('wait for the previous one');
 });
