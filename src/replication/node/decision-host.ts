@@ -5,16 +5,27 @@
  * The voting protocol is in src/replication/core/decisions. The host adds two things, because people vote hours
  * apart. Every message carries its question, so a bank learns of a question from the first vote on it. And
  * the host keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets
- * them again. No message requests anything from the host, so none can be used for amplification.
+ * them again.
  *
  * One log serves all manifests. A change of manifest is therefore only a restart, and no crash can interrupt it halfway.
+ * The host then carries the messages of the handover. Only these request anything, and their answers are rate-limited.
  */
 
 import { join } from 'node:path';
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { bytes, decode, encode, list, struct, text, union } from '../../crypto/encoding/encoding.js';
+import {
+  bool,
+  bytes,
+  decode,
+  encode,
+  list,
+  struct,
+  text,
+  u32,
+  union,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Clock } from '../../host/clock.js';
@@ -30,10 +41,20 @@ import { type StoreOptions, setAside } from '../../node/storage/store.js';
 import { type Decision, proposeDecision } from '../core/decisions/decision.js';
 import { type DecisionDocument, decisionDocument } from '../core/decisions/document.js';
 import {
+  Handover,
+  type Inventory,
+  inventoryCodec,
+  isAtLeast,
+  MAX_FETCHED,
+  MAX_INVENTORY,
+  type QuorumRanks,
+} from '../core/decisions/handover.js';
+import {
   byzantineRule,
   committeeOf,
   type DecisionTerms,
   type DecisionVoter,
+  type QuorumRank,
   termsCodec,
 } from '../core/decisions/terms.js';
 import type {
@@ -99,6 +120,11 @@ export interface HostedDecision extends DecisionResult {
   readonly invited: number;
   /** The bank that first sent the question, as long as nothing binds this bank to it; else null. */
   readonly heardFrom: number | null;
+  /**
+   * The banks that have yet to hand this question over after a change of members. Until enough of them have, votes are
+   * collected, but this bank helps to certify no outcome. The list is empty from then on.
+   */
+  readonly awaitsHandoverFrom: readonly number[];
 }
 
 /** The errors of a {@link DecisionHost}. It also throws `DecisionError`, and its log throws `LogError`. */
@@ -113,30 +139,52 @@ export type DecisionHostError =
   | { readonly code: 'DECISIONS_CLOSED' };
 
 /** The number of questions that are remembered for each peer until this bank votes on them. */
-export const MAX_QUESTIONS = 64;
+export const MAX_QUESTIONS = 2 * MAX_FETCHED;
 /** The interval at which votes and certificates are resent in rotation. */
 export const ROTATION_MS = 5000;
 /** The most undecided questions whose votes are resent in one interval. */
 const ROTATED_VOTES = 8;
+/** The most requests of one peer that are answered in one interval, against amplification. */
+const MAX_ANSWERS = 4;
 /** The delay of {@link DecisionHost.resend}, which limits how often a peer can cause it by reconnecting. */
 const RESEND_MS = 500;
 /** The ids of the host's own timers. The others are named by a digest. */
 const RESEND_TIMER = 'resend';
 const ROTATION_TIMER = 'rotation';
 
-const messageCodec = struct({
-  id: text(128, 'id'),
-  subject: text(4096, 'subject'),
-  message: bytes(1 << 24, 'message'),
+/** A message of one decision, with its question. */
+interface QuestionMessage {
+  readonly id: string;
+  readonly subject: string;
+  readonly message: Uint8Array;
+}
+
+/** A request for the locks and certificates of some decisions, and possibly for the inventory of all. */
+interface HandoverRequest {
+  readonly ids: readonly string[];
+  readonly needsInventory: boolean;
+}
+
+const messageCodec = union<{ question: QuestionMessage; request: HandoverRequest; inventory: Inventory }>({
+  question: struct({
+    id: text(128, 'id'),
+    subject: text(4096, 'subject'),
+    message: bytes(1 << 24, 'message'),
+  }),
+  request: struct<HandoverRequest>({ ids: list(text(128, 'id'), MAX_FETCHED, 'ids'), needsInventory: bool }),
+  inventory: inventoryCodec,
 });
 
 const recordCodec = union<{
   entries: { readonly terms: DecisionTerms; readonly entries: Uint8Array[] };
   /** The log replaces one that was lost. */
   lost: object;
+  /** The handover from the manifest at this position is complete. */
+  handover: { readonly position: number };
 }>({
   entries: struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) }),
   lost: struct({}),
+  handover: struct({ position: u32 }),
 });
 
 interface Question {
@@ -168,6 +216,8 @@ interface Step extends HostedStep {
   readonly output: readonly DecisionOutput[];
   /** The question whose entries have to be written, if any. */
   readonly question?: Question;
+  /** The positions of the manifests whose handover this step completed. */
+  readonly completed?: readonly number[];
 }
 
 /** One bank's part in the consortium's decisions, with real signatures and a durable log. */
@@ -180,7 +230,10 @@ export class DecisionHost {
     resolve(document: DecisionDocument): void;
     reject(error: unknown): void;
   }>();
-  #isLost = false;
+  readonly #handover: Handover;
+  /** The number of each peer's requests that were answered in this interval. */
+  readonly #answers = new Map<number, number>();
+  readonly #isLost: boolean;
   #isResendDue = false;
   #rotations = 0;
   #closing: Promise<void> | null = null;
@@ -194,7 +247,19 @@ export class DecisionHost {
     const { manifest, index, secrets, suite, transport, clock } = options;
     const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
     const predecessors = (options.predecessors ?? []).map((each) => committeeOf(each, suite.identity));
-    this.#voter = { ...committeeOf(manifest, suite.identity), predecessors, bank: index, sign };
+    const logged = records.map((each) => decode(recordCodec, each));
+    this.#isLost = logged.some(({ type }) => type === 'lost');
+    this.#voter = {
+      ...committeeOf(manifest, suite.identity),
+      predecessors,
+      bank: index,
+      sign,
+      hasLostLog: this.#isLost,
+      awaitsHandover: (id, rank) => this.#awaitsHandover(id, rank),
+    };
+    this.#handover = new Handover(this.#voter);
+    for (const record of logged)
+      if (record.type === 'handover') this.#handover.completed.add(record.position);
     this.#host = new Host<Input, Step>(
       {
         step: (inputs) => inputs.flatMap((input) => this.#handle(input)),
@@ -207,8 +272,11 @@ export class DecisionHost {
       },
       realEnvironment((to, bytes) => transport.send(to, bytes), clock),
     );
-    const { decisions, isLost } = restore(this.#voter, records, options.timeoutMs);
-    this.#isLost = isLost;
+    const decisions = restore(
+      this.#voter,
+      logged.filter((record) => record.type === 'entries'),
+      options.timeoutMs,
+    );
     for (const question of decisions.map(questionOf)) this.#questions.set(question.key, question);
   }
 
@@ -250,6 +318,7 @@ export class DecisionHost {
     for (const question of this.#questions.values())
       if (!question.decision.result.certificate)
         this.#host.add({ type: 'request', run: () => [this.#step(question, { type: 'resume' })] });
+    this.#host.add({ type: 'request', run: () => this.#continueHandover() });
     this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
   }
 
@@ -313,7 +382,13 @@ export class DecisionHost {
       this.#questions.set(question.key, question);
       steps.push(this.#stepOf(question, effects));
     }
-    return stateOf(question);
+    return this.#stateOf(question);
+  }
+
+  #stateOf({ decision, terms, invited, sender }: Question): HostedDecision {
+    const { result, rank } = decision;
+    const awaitsHandoverFrom = result.certificate ? [] : this.#handover.awaited(terms.id, rank);
+    return { ...result, invited, heardFrom: sender, awaitsHandoverFrom };
   }
 
   /**
@@ -325,14 +400,14 @@ export class DecisionHost {
   }
 
   #preferred(id: string): HostedDecision | null {
-    const results = this.#withId(id).map(stateOf);
+    const results = this.#withId(id).map((question) => this.#stateOf(question));
     const preferred = results.find((each) => each.certificate) ?? results.find((each) => each.attempt > 0);
     return preferred ?? results.find((each) => each.lockedOn) ?? results[0] ?? null;
   }
 
   /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */
   list(): Promise<HostedDecision[]> {
-    return this.#request(() => [...this.#questions.values()].map(stateOf));
+    return this.#request(() => [...this.#questions.values()].map((question) => this.#stateOf(question)));
   }
 
   /**
@@ -400,25 +475,82 @@ export class DecisionHost {
 
   #handle(input: Input): Step[] {
     if (input.type === 'request') return input.run();
-    if (input.type === 'message') return [this.#receive(input)];
-    if (input.id === RESEND_TIMER) return this.#resendNewest();
-    if (input.id === ROTATION_TIMER) return this.#rotate();
+    if (input.type === 'message') return this.#receive(input);
+    if (input.id === RESEND_TIMER) return [...this.#continueHandover(), ...this.#resendNewest()];
+    if (input.id === ROTATION_TIMER) return [...this.#continueHandover(), ...this.#rotate()];
     const question = this.#questions.get(input.id);
     return question ? [this.#step(question, { type: 'timer', id: question.terms.id })] : [];
   }
 
-  #receive({ from, bytes }: MessageInput): Step {
+  #receive({ from, bytes }: MessageInput): Step[] {
     const received = unlessRefused(() => decode(messageCodec, bytes));
-    const key = received ? toHex(received.message.subarray(0, 32)) : '';
-    const question =
-      this.#questions.get(key) ??
-      (received && unlessRefused(() => this.#question(received.id, received.subject)));
-    if (!received || !question?.decision.isOwn(received.message)) {
-      const reason = 'the message is malformed, or its sender uses another rule or number of rounds';
-      return refusal(from, received?.id ?? '', reason);
+    if (!received) return [refusal(from, '', 'the message is malformed')];
+    if (received.type === 'question') return [this.#receiveQuestion(from, received)];
+    if (received.type === 'request') return this.#answer(from, received);
+    if (this.#handover.needsInventory(from)) {
+      this.#handover.receive(from, received);
+      this.resend();
     }
+    return [];
+  }
+
+  #receiveQuestion(from: number, { id, subject, message }: QuestionMessage): Step {
+    const key = toHex(message.subarray(0, 32));
+    const question = this.#questions.get(key) ?? unlessRefused(() => this.#question(id, subject));
+    if (!question?.decision.isOwn(message))
+      return refusal(
+        from,
+        id,
+        'the message is malformed, or its sender uses another rule or number of rounds',
+      );
     if (!this.#questions.has(question.key)) this.#remember(question, from);
-    return this.#step(question, { type: 'message', from, bytes: received.message });
+    return this.#step(question, { type: 'message', from, bytes: message });
+  }
+
+  /** Completes as much of the handover as possible, and requests what is still missing. */
+  #continueHandover(): Step[] {
+    const { banks, bank, predecessors } = this.#voter;
+    if (!predecessors?.length) return [];
+    const ranks = this.#ranks();
+    const completed = this.#handover.complete(ranks);
+    const ids = this.#handover.nextMissing(ranks);
+    const send = [...banks.keys()].flatMap((to) => {
+      const needsInventory = this.#handover.needsInventory(to);
+      if (to === bank || (ids.length === 0 && !needsInventory)) return [];
+      return [{ to, bytes: encode(messageCodec, { type: 'request', ids, needsInventory }) }];
+    });
+    return [{ id: '', completed, send, timers: [], output: [] }];
+  }
+
+  #answer(to: number, { ids, needsInventory }: HandoverRequest): Step[] {
+    const answers = this.#answers.get(to) ?? 0;
+    if (answers >= MAX_ANSWERS) return [];
+    this.#answers.set(to, answers + 1);
+    const messages = [...this.#questions.values()]
+      .filter(({ terms }) => ids.includes(terms.id))
+      .flatMap(({ terms, decision }) =>
+        decision.quorumMessages().map((each) => questionMessage(terms, each)),
+      );
+    const inventory = needsInventory && this.#handover.inventory(this.#ranks());
+    // A shortened inventory would deny a certificate, so one that is too long is not sent.
+    if (inventory && inventory.entries.length <= MAX_INVENTORY)
+      messages.push(encode(messageCodec, { type: 'inventory', ...inventory }));
+    return [{ id: '', send: messages.map((bytes) => ({ to, bytes })), timers: [], output: [] }];
+  }
+
+  #ranks(questions: Iterable<Question> = this.#questions.values()): QuorumRanks {
+    const ranks = new Map<string, QuorumRank>();
+    for (const { terms, decision } of questions) {
+      const { rank } = decision;
+      if (rank && (rank.isCertificate || !isAtLeast(ranks.get(terms.id), rank))) ranks.set(terms.id, rank);
+    }
+    return ranks;
+  }
+
+  #awaitsHandover(id: string, rank: QuorumRank | undefined): boolean {
+    // Inventories name only ids, so a subject yields to another one with a later quorum.
+    const isOutranked = !isAtLeast(rank, this.#ranks(this.#withId(id)).get(id));
+    return isOutranked || this.#handover.awaited(id, rank).length > 0;
   }
 
   /** Registers a peer's question. If that peer has too many, its oldest is forgotten. */
@@ -441,11 +573,12 @@ export class DecisionHost {
   /** Resends one certificate, and the votes on a few questions whose own timers no longer do. */
   #rotate(): Step[] {
     this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
+    this.#answers.clear();
     const certified: Question[] = [];
     const stalled: Question[] = [];
     for (const question of this.#questions.values()) {
       const { certificate, attempt, outcome } = question.decision.result;
-      const isStalled = attempt > 0 ? outcome !== 'pending' : question.decision.hasInherited;
+      const isStalled = attempt > 0 ? outcome !== 'pending' : question.decision.rank !== undefined;
       if (certificate) certified.push(question);
       else if (isStalled) stalled.push(question);
     }
@@ -463,19 +596,13 @@ export class DecisionHost {
   /** Records a decision's effects in its question, and makes its messages and timers name the question. */
   #stepOf(question: Question, { persist, send, timers, output }: StepEffects<DecisionOutput>): Step {
     const { terms, key, unwritten } = question;
-    const { id, subject } = terms;
     for (const event of output) if (event.type === 'invited') question.invited = event.attempt;
-    const isCertified = persist.length > 0 && question.decision.result.certificate !== null;
-    if (isCertified) question.sender = null;
-    if (question.decision.hasInherited) question.sender = null;
+    if (question.decision.rank) question.sender = null;
     unwritten.push(...persist);
     return {
-      id,
+      id: terms.id,
       question,
-      send: send.map(({ to, bytes }) => ({
-        to,
-        bytes: encode(messageCodec, { id, subject, message: bytes }),
-      })),
+      send: send.map(({ to, bytes }) => ({ to, bytes: questionMessage(terms, bytes) })),
       timers: timers.map(({ after }) => ({ id: key, after })),
       output,
     };
@@ -489,6 +616,9 @@ export class DecisionHost {
       if (entries.length > 0)
         await this.file.append(encode(recordCodec, { type: 'entries', terms, entries }));
     }
+    // These come last, because they rely on the quorums above.
+    for (const position of steps.flatMap((step) => step.completed ?? []))
+      await this.file.append(encode(recordCodec, { type: 'handover', position }));
   }
 
   #report({ id, output }: Step): void {
@@ -525,26 +655,21 @@ async function openLog(
 /** Restores each decision under the terms in its records, whatever rule the host now gives to new ones. */
 function restore(
   voter: DecisionVoter,
-  records: readonly Uint8Array[],
+  records: readonly { terms: DecisionTerms; entries: Uint8Array[] }[],
   timeoutMs?: number,
-): { decisions: Decision[]; isLost: boolean } {
+): Decision[] {
   const logs = new Map<string, { terms: DecisionTerms; log: Uint8Array[] }>();
   // The Byzantine quorum changes with the manifest, and the question stays the same.
   const ruleOf = ({ rule, threshold }: DecisionTerms) =>
     voter.predecessors?.length ? byzantineRule : { name: rule, threshold: () => threshold };
-  let isLost = false;
-  for (const record of records.map((each) => decode(recordCodec, each))) {
-    if (record.type === 'lost') isLost = true;
-    else {
-      const threshold = ruleOf(record.terms).threshold(voter.size, voter.faults);
-      const key = toHex(encode(termsCodec, { ...record.terms, threshold }));
-      logs.set(key, { terms: record.terms, log: [...(logs.get(key)?.log ?? []), ...record.entries] });
-    }
+  for (const record of records) {
+    const threshold = ruleOf(record.terms).threshold(voter.size, voter.faults);
+    const key = toHex(encode(termsCodec, { ...record.terms, threshold }));
+    logs.set(key, { terms: record.terms, log: [...(logs.get(key)?.log ?? []), ...record.entries] });
   }
-  const decisions = [...logs.values()].map(({ terms, log }) =>
+  return [...logs.values()].map(({ terms, log }) =>
     proposeDecision(voter, { ...terms, rule: ruleOf(terms), log, timeoutMs }),
   );
-  return { decisions, isLost };
 }
 
 const refusal = (from: number, id: string, reason: string): Step => ({
@@ -563,11 +688,8 @@ const questionOf = (decision: Decision): Question => ({
   invited: 1,
 });
 
-const stateOf = ({ decision, invited, sender }: Question): HostedDecision => ({
-  ...decision.result,
-  invited,
-  heardFrom: sender,
-});
+const questionMessage = ({ id, subject }: DecisionTerms, message: Uint8Array): Uint8Array =>
+  encode(messageCodec, { type: 'question', id, subject, message });
 
 const hostError = (detail: DecisionHostError, message: string): ConcordatError<DecisionHostError> =>
   new ConcordatError(detail, message);

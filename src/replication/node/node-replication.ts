@@ -283,8 +283,7 @@ export class NodeReplication implements ReplicationAccess {
     else if (event.type === 'contested')
       log.alert('error', 'decision contested', {
         id,
-        reason:
-          'another manifest may have certified the opposite outcome: ask the other banks before you act',
+        reason: 'another manifest has certified the opposite outcome: ask the other banks before you act',
       });
     else if (event.type === 'faulty')
       log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });

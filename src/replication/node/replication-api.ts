@@ -341,6 +341,7 @@ function decisionJson({ decisions }: ReplicationAccess, result: HostedDecision):
     invited,
     lockedOn,
     heardFrom: heardFrom === null ? null : name(heardFrom),
+    awaitsHandoverFrom: result.awaitsHandoverFrom.map(name),
     votes: (certificate ?? votes).map(({ bank, choice, reason }) => ({ bank: name(bank), choice, reason })),
     faulty: proofs.map(({ first }) => name(first.bank)),
     consortiumId: toHex(manifest.consortiumId),

@@ -95,5 +95,6 @@ function describeVotes(host: DecisionHost, result: HostedDecision): string {
     ({ bank, choice }) => `${banks[bank]!.id}: ${choice}`,
   );
   const faulty = result.proofs.map(({ first }) => `${banks[first.bank]!.id}: proven faulty`);
-  return [...votes, ...faulty].join(', ');
+  const awaited = result.awaitsHandoverFrom.map((bank) => `${banks[bank]!.id}: handover awaited`);
+  return [...votes, ...faulty, ...awaited].join(', ');
 }

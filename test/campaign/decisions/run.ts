@@ -32,8 +32,13 @@ export interface DecisionScenario {
   readonly crash: number;
   /** The probability that the network is partitioned during an attempt. */
   readonly split: number;
-  /** The change of manifest after the attempts under faults, if any. As many such attempts follow it. */
-  readonly change: 'add' | 'remove' | 'rotate' | null;
+  /**
+   * The change of manifest after the attempts under faults, if any. As many such attempts follow it. `grow` adds three
+   * banks, `replace` removes one and adds one, and `rotate` changes the keys of any number.
+   */
+  readonly change: 'add' | 'remove' | 'rotate' | 'grow' | 'replace' | null;
+  /** Whether the Byzantine banks get the keys that the change retires. */
+  readonly theft: boolean;
 }
 
 /** The result of one run. */
@@ -44,6 +49,8 @@ export interface DecisionVerdict {
 }
 
 const ATTEMPT_MS = 1000;
+/** The number of banks that join in each kind of change. */
+const NEWCOMERS = { add: 1, remove: 0, rotate: 0, grow: 3, replace: 1 };
 
 /**
  * Draws the scenario of a seed.
@@ -65,7 +72,16 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
     late: random.pick([0, 0.1, 0.4]),
     crash: random.pick([0, 0.03, 0.15]),
     split: random.pick([0, 0.5, 1]),
-    change: random.pick([null, null, null, 'add', banks > 1 ? 'remove' : null, 'rotate'] as const),
+    change: random.pick([
+      null,
+      null,
+      null,
+      'add',
+      banks > 1 ? 'remove' : null,
+      'rotate',
+      ...(banks >= 4 ? (['grow', 'replace'] as const) : []),
+    ] as const),
+    theft: random.chance(0.5),
     ...given,
   };
 }
@@ -74,6 +90,7 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
 export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator<DecisionScenario> {
   const { attempts, adversaries } = scenario;
   if (scenario.change) yield { ...scenario, change: null };
+  if (scenario.theft) yield { ...scenario, theft: false };
   if (attempts > 1) yield { ...scenario, attempts: attempts - 1 };
   for (const i of adversaries.keys()) yield { ...scenario, adversaries: adversaries.toSpliced(i, 1) };
   for (const chance of ['drop', 'late', 'crash', 'split'] as const)
@@ -84,32 +101,48 @@ export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator
 interface Committee {
   readonly voters: readonly DecisionVoter[];
   readonly places: readonly number[];
+  /** The voters of the previous manifest whose keys the Byzantine banks have stolen. */
+  readonly stolen?: readonly DecisionVoter[] | undefined;
   readonly adversaries: readonly DecisionAdversary[];
 }
 
 /** Draws the committee after a change. Byzantine banks stay so, and a newcomer may be one if f allows it. */
-function successorOf(before: Committee, { change }: DecisionScenario, random: Random): Committee {
+function successorOf(before: Committee, { change, theft }: DecisionScenario, random: Random): Committee {
   const [voter] = before.voters;
   const names = before.places.map((place) => voter!.banks[place]!.id);
   const byzantine = names.slice(0, before.adversaries.length);
   const isOverLimit = change === 'remove' && byzantine.length > maxFaults(names.length - 1);
-  const chosen = random.pick(isOverLimit ? byzantine : names);
-  if (change === 'add') names.splice(byzantine.length, 0, 'newcomer');
-  if (change === 'add' && byzantine.length < maxFaults(names.length)) byzantine.push('newcomer');
-  if (change === 'remove') names.splice(names.indexOf(chosen), 1);
-  const ids = random.shuffle([...names]);
+  const leaving =
+    change === 'remove' || change === 'replace' ? [random.pick(isOverLimit ? byzantine : names)] : [];
+  const rotated = change === 'rotate' ? random.shuffle([...names]).slice(random.int(names.length)) : [];
+  const retired = [...leaving, ...rotated];
+  const newcomers = Array.from({ length: NEWCOMERS[change!] }, (_, i) => `newcomer-${i}`);
+  const members = names
+    .toSpliced(byzantine.length, 0, ...newcomers)
+    .filter((name) => !leaving.includes(name));
+  const ids = random.shuffle([...members]);
+  // The handover after a replacement can need an inventory from every remaining bank, even a false one.
+  const strategies = DECISION_ADVERSARIES.filter((each) => change !== 'replace' || each !== 'silent');
   return {
-    voters: successorVoters(voter!, ids, change === 'rotate' ? [chosen] : []),
-    places: names.map((name) => ids.indexOf(name)),
-    adversaries: byzantine
+    voters: successorVoters(voter!, ids, rotated),
+    places: members.map((name) => ids.indexOf(name)),
+    stolen: theft ? before.voters.filter(({ banks, bank }) => retired.includes(banks[bank]!.id)) : undefined,
+    adversaries: [...byzantine, ...newcomers]
       .filter((name) => ids.includes(name))
-      .map(() => random.pick(['two-faced', random.pick(DECISION_ADVERSARIES)])),
+      .slice(0, maxFaults(ids.length))
+      .map(() => random.pick(['two-faced', random.pick(strategies)])),
   };
+}
+
+/** Returns whether stolen keys have left honest banks on different locks, the one case in which they need not decide. */
+function isSplitByThief({ options, decisions }: DecisionSimulation): boolean {
+  const locks = new Set([...decisions.values()].map(({ result }) => result.lockedOn));
+  return (options.stolen?.length ?? 0) > 1 && locks.size > 1;
 }
 
 function simulationOf(
   { rounds, attempts, drop, late, crash, split }: DecisionScenario,
-  { voters, places, adversaries }: Committee,
+  { voters, places, adversaries, stolen }: Committee,
   random: Random,
   previous?: DecisionSimulation,
 ): DecisionSimulation {
@@ -124,6 +157,7 @@ function simulationOf(
   return new DecisionSimulation({
     voters,
     previous,
+    stolen,
     question: { id: 'campaign', subject: '', rounds, timeoutMs: 0.8 * ATTEMPT_MS },
     byzantine: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
     network: {
@@ -180,7 +214,7 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
       for (const bank of simulation.decisions.keys()) simulation.vote(bank, attempt, opinion);
       simulation.wait(ATTEMPT_MS);
     }
-    if (!simulation.isFinal)
+    if (!simulation.isFinal && !isSplitByThief(simulation))
       simulation.checker.violations.add(
         'termination: honest banks of one opinion do not all get a certificate',
       );

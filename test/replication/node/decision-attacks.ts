@@ -18,7 +18,13 @@ import { consortium } from '../../protocol/fixtures/network.js';
 const { manifest } = await consortium(4, 1);
 const { manifest: FIVE } = await consortium(5, 1);
 const { manifest: EIGHT, secrets, suite } = await consortium(8, 1);
+const { manifest: THREE } = await consortium(3, 0);
+const { manifest: FOUR_AGAIN } = await consortium(4, 1, { name: 'again' });
+const { manifest: EIGHT_AGAIN } = await consortium(8, 1, { name: 'again' });
 const APPROVE: VoteOptions = { id: 'fee', subject: 'Raise the fee', choice: 'approve' };
+const REJECT: VoteOptions = { ...APPROVE, choice: 'reject' };
+/** A quorum of eight banks that shares no bank with the quorum of banks 0 to 2. */
+const LAST_FIVE = [3, 4, 5, 6, 7];
 
 /** Returns the code with which a call fails, or `done`. */
 const endOf = (call: Promise<unknown>): Promise<string> =>
@@ -291,26 +297,75 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
     same(votes[0]!.choice, 'approve', 'durability: an inherited lock is forgotten');
   },
 
-  async 'a certificate against an earlier lock is contested if the quorums need not overlap'(banks) {
+  async 'a quorum of newcomers waits for the handover, and then follows the earlier lock'(banks) {
     await banks.hideCertificate();
-    await banks.changeTo([EIGHT], [3, 4, 5, 6, 7]);
-    await banks.vote([3, 4, 5, 6, 7], { ...APPROVE, choice: 'reject' });
-    same((await banks.hosts[4]!.get(APPROVE.id))?.isContested, false);
-    await banks.changeTo([EIGHT], [0, 4]);
-    for (const bank of [0, 4]) {
-      const result = await banks.hosts[bank]!.get(APPROVE.id);
-      same(
-        [result?.outcome, result?.isContested],
-        ['rejected', true],
-        'silence: two outcomes, and no warning',
-      );
+    await banks.changeTo([EIGHT], LAST_FIVE);
+    await banks.vote(LAST_FIVE, REJECT);
+    same(await banks.outcome(4), 'pending', 'agreement: newcomers decide before the handover');
+    same((await banks.hosts[4]!.get(APPROVE.id))?.awaitsHandoverFrom, [0, 1, 2]);
+    await banks.changeTo([EIGHT], [0, 1, ...LAST_FIVE]);
+    same(await banks.outcome(4), 'pending', 'agreement: votes from before the handover overrule the lock');
+    await banks.vote(LAST_FIVE, { ...REJECT, attempt: 2 });
+    same(await banks.outcome(4), 'approved');
+  },
+
+  async 'a quorum of newcomers cannot certify another subject under a used id'(banks) {
+    await banks.hosts[3]!.close();
+    await banks.hideCertificate();
+    await banks.changeTo([EIGHT], LAST_FIVE);
+    await banks.vote(LAST_FIVE, { ...APPROVE, subject: 'Pay bank-3' });
+    await banks.changeTo([EIGHT], [0, 1, ...LAST_FIVE]);
+    same(await banks.outcome(4), 'pending', 'agreement: one id is certified for two subjects');
+  },
+
+  async 'a complete handover outlasts a restart, and is passed on without the earlier members'(banks) {
+    await banks.vote([0, 1, 2]);
+    await banks.changeTo([EIGHT], [0, 1, 2, 4, 5]);
+    await banks.changeTo([EIGHT], LAST_FIVE);
+    await banks.vote(LAST_FIVE, { ...REJECT, id: 'new' });
+    same(await banks.outcome(7, 'new'), 'rejected', 'termination: the earlier members are needed again');
+    same(await banks.outcome(7), 'approved');
+  },
+
+  async 'a bank fetches more certificates from f + 1 senders than it remembers questions'(banks) {
+    const count = MAX_QUESTIONS + 6;
+    await banks.changeTo([THREE], [0, 1, 2]);
+    await banks.hosts[0]!.close();
+    for (let i = 0; i < count; i++) await banks.vote([1, 2], { ...APPROVE, id: `old-${i}` });
+    // With f = 2, the two signers prove nothing, so three banks must send each certificate.
+    const successors = [THREE, FOUR_AGAIN, (await consortium(7, 2)).manifest];
+    await banks.changeTo(successors.slice(0, 2), [0, 1]);
+    await banks.changeTo(successors, [0, 1, 2, 4]);
+    const certified = (await banks.hosts[4]!.list()).filter(({ certificate }) => certificate);
+    same(certified.length, count, 'termination: old certificates do not reach a newcomer');
+  },
+
+  async 'a peer that keeps asking for the inventory gets few answers'(banks) {
+    await banks.changeTo([FIVE], [0]);
+    const before = banks.sent[0]!;
+    for (let i = 0; i < 10; i++) {
+      await banks.open(1, { manifest: FIVE, predecessors: [manifest] });
+      await banks.settle();
     }
+    same(banks.sent[0]! - before, 4, 'amplification: every request is answered');
+  },
+
+  async 'an outcome is contested if all its holders leave at once, and one returns'(banks) {
+    await banks.changeTo([EIGHT], [1, 2, ...LAST_FIVE]);
+    await banks.changeTo([EIGHT], LAST_FIVE);
+    await banks.vote(LAST_FIVE);
+    await banks.changeTo([EIGHT, THREE], [0, 1, 2]);
+    await banks.vote([0, 1], REJECT);
+    same([await banks.outcome(0), (await banks.hosts[0]!.get(APPROVE.id))?.isContested], ['rejected', false]);
+    await banks.changeTo([EIGHT, THREE, EIGHT_AGAIN], [0, 4]);
+    for (const bank of [0, 4])
+      ok((await banks.hosts[bank]!.get(APPROVE.id))?.isContested, 'silence: two outcomes, and no warning');
   },
 
   async 'a certificate of retired keys counts only if f + 1 members send it'(banks) {
-    await banks.changeTo([EIGHT], [2, 3, 4, 5, 6, 7]);
+    await banks.changeTo([EIGHT], [1, 2, ...LAST_FIVE]);
     await banks.vote([3, 4, 5, 6, 7]);
-    const successors = [EIGHT, (await consortium(4, 1, { name: 'again' })).manifest];
+    const successors = [EIGHT, FOUR_AGAIN];
     await banks.changeTo(successors, [0, 3]);
     same(await banks.outcome(0), 'pending', 'forgery: one member and four former ones decide a question');
     await banks.changeTo(successors, [0, 2, 3]);

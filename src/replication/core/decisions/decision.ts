@@ -14,7 +14,7 @@ import type { StepEffects } from '../../../consortium/machine/effects.js';
 import { Outbox } from '../../../consortium/machine/effects.js';
 import { expectObject } from '../../../crypto/encoding/argument.js';
 import { refusalOf } from '../../../crypto/encoding/error.js';
-import { type EarlierRecord, hasCertificate, Inheritance } from './inheritance.js';
+import { type EarlierRecord, Inheritance } from './inheritance.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import {
   byzantineRule,
@@ -25,6 +25,7 @@ import {
   expectWithin,
   guaranteeOf,
   MIN_ROUNDS,
+  type QuorumRank,
 } from './terms.js';
 import type {
   DecisionInput,
@@ -60,8 +61,10 @@ export interface Decision {
   readonly digest: Uint8Array;
   /** The current state of the decision. */
   readonly result: DecisionResult;
-  /** Whether the bank holds a lock or a certificate of an earlier manifest. */
-  readonly hasInherited: boolean;
+  /** The rank of the bank's certificate, or else of its latest lock of an earlier manifest. */
+  readonly rank: QuorumRank | undefined;
+  /** Returns the bank's certificates, and its locks of earlier manifests, as messages. */
+  quorumMessages(): Uint8Array[];
   /** Returns whether a message belongs to this decision, under the manifest in force or an earlier one. */
   isOwn(message: Uint8Array): boolean;
   /**
@@ -117,8 +120,9 @@ class DecisionMachine implements Decision {
   #ownVotes: DecisionVote[] = [];
   /** The quorum of votes behind the current lock. */
   #lock: readonly DecisionVote[] = [];
+  /** The certificate of the manifest in force. The bank takes part in the voting until it has one. */
   #certificate: readonly DecisionVote[] | null = null;
-  /** The record that holds the certificate, if that is of an earlier manifest. */
+  /** The record that holds the bank's first certificate, if that is of an earlier manifest. */
   #certifiedEarlier: EarlierRecord | null = null;
   #isContestReported = false;
   #resends = 0;
@@ -150,8 +154,22 @@ class DecisionMachine implements Decision {
     this.#answered.clear();
   }
 
-  get hasInherited(): boolean {
-    return this.#inheritance.held.length > 0;
+  get rank(): QuorumRank | undefined {
+    const { locked, records } = this.#inheritance;
+    const certificate = this.#firstCertificate;
+    if (certificate) {
+      const position = this.#certifiedEarlier?.position ?? records.length;
+      return { position, attempt: certificate[0]!.attempt, isCertificate: true };
+    }
+    return (
+      locked && { position: locked.position, attempt: locked.lock.votes[0]!.attempt, isCertificate: false }
+    );
+  }
+
+  quorumMessages(): Uint8Array[] {
+    const messages = this.#inheritance.messages();
+    if (this.#certificate) messages.push(this.#context.encode({ quorum: this.#certificate }));
+    return messages;
   }
 
   isOwn(message: Uint8Array): boolean {
@@ -160,7 +178,7 @@ class DecisionMachine implements Decision {
 
   get result(): DecisionResult {
     const earlier = this.#certifiedEarlier;
-    const { terms, committee } = this.#finalContext;
+    const { terms, committee } = earlier?.context ?? this.#context;
     const proofs = [...(earlier ?? this.#votes).proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
     return {
       consortiumId: committee.consortiumId,
@@ -168,9 +186,9 @@ class DecisionMachine implements Decision {
       terms,
       outcome: this.#outcome(),
       attempt: this.#state.attempt || (this.#inheritance.lastVote?.attempt ?? 0),
-      votes: earlier?.quorum ?? this.#votes.counted(),
-      lockedOn: this.#state.lock?.choice ?? this.#inheritance.choice ?? null,
-      certificate: this.#certificate,
+      votes: earlier?.certificate.votes ?? this.#votes.counted(),
+      lockedOn: this.#state.lock?.choice ?? this.#inheritedChoice ?? null,
+      certificate: this.#firstCertificate,
       proofs,
       ...guaranteeOf(committee, terms.threshold, proofs.length),
     };
@@ -195,27 +213,34 @@ class DecisionMachine implements Decision {
     return this.#outbox.take();
   }
 
-  /** The context of the certificate, or of the manifest in force if there is none yet. */
-  get #finalContext(): DecisionContext {
-    return this.#certifiedEarlier?.context ?? this.#context;
+  /** The certificate that made the outcome final at this bank. */
+  get #firstCertificate(): readonly DecisionVote[] | null {
+    return this.#certifiedEarlier?.certificate.votes ?? this.#certificate;
+  }
+
+  /** The choice to which earlier manifests bind the bank, until it has a lock under the manifest in force. */
+  get #inheritedChoice(): DecisionChoice | undefined {
+    const quorum = this.#certifiedEarlier?.certificate ?? this.#inheritance.locked?.lock;
+    return quorum?.votes[0]?.choice;
   }
 
   get #isContested(): boolean {
-    const choice = this.#certificate?.[0]?.choice;
-    return choice !== undefined && this.#inheritance.contests(this.#finalContext, choice);
+    const earlier = this.#inheritance.records.map(({ certificate }) => certificate.votes);
+    const choices = [...earlier, this.#certificate].flatMap((votes) => votes?.[0]?.choice ?? []);
+    return new Set(choices).size > 1;
   }
 
   #resume(): void {
     const { lastVote } = this.#inheritance;
     const isNewManifest = lastVote && this.#state.attempt === 0;
-    if (isNewManifest && !this.#certificate) this.#vote({ ...lastVote, type: 'vote' });
+    if (isNewManifest && !this.#firstCertificate) this.#vote({ ...lastVote, type: 'vote' });
     else this.#resend();
   }
 
   #restoreEarlier(record: EarlierRecord, entry: Uint8Array): void {
     const { votes, quorum, proofs } = record.context.decode(entry);
     for (const vote of votes) {
-      record.context.checkVote(vote);
+      record.restoreVote(vote);
       this.#inheritance.lastVote = vote;
     }
     record.proofs.push(...proofs);
@@ -224,10 +249,9 @@ class DecisionMachine implements Decision {
 
   /** Adopts a lock or certificate of an earlier manifest. A certificate stays final under its own manifest. */
   #inherit(record: EarlierRecord, quorum: readonly DecisionVote[], from: number | null): void {
-    if (!this.#inheritance.adopt(record, quorum, from)) return;
+    if (!record.adopt(quorum, from)) return;
     this.#outbox.persist(record.context.encode({ quorum }));
-    if (this.#certificate || !hasCertificate(record)) return;
-    this.#certificate = quorum;
+    if (this.#firstCertificate || record.certificate.votes.length === 0) return;
     this.#certifiedEarlier = record;
     this.#resend();
   }
@@ -258,8 +282,11 @@ class DecisionMachine implements Decision {
     expectText('the reason', reason, 0, MAX_REASON);
     if (!DECISION_CHOICES.includes(choice))
       decisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
-    if (this.#certificate) return;
-    const next = enterAttempt(this.#state, attempt, this.#inheritance.choice ?? choice);
+    if (!this.#firstCertificate) this.#enter(attempt, choice, reason);
+  }
+
+  #enter(attempt: number, choice: DecisionChoice, reason: string): void {
+    const next = enterAttempt(this.#state, attempt, this.#inheritedChoice ?? choice);
     if (!next)
       decisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
     const origin = next.lock ? `attempt ${next.lock.attempt}` : 'an earlier manifest';
@@ -350,22 +377,45 @@ class DecisionMachine implements Decision {
   }
 
   #advance(): void {
+    this.#joinAsHolder();
     const { rounds } = this.#context.terms;
     for (;;) {
       const lockQuorum = this.#quorum(rounds - 1);
       if (lockQuorum) this.#lockOn(lockQuorum);
       const isBacked = this.#quorum(this.#state.round)?.[0]?.choice === this.#state.choice;
       const next = isBacked && nextRound(this.#state, rounds);
-      if (!next) break;
+      if (!next || (next.round === 2 && !this.#mayConfirm())) break;
       this.#broadcast({ votes: [this.#sign(next, this.#ownVotes[0]!.reason)] });
     }
     const certificate = this.#quorum(rounds);
     const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
     if (certificate) this.#certify(certificate);
-    else if (attempt > Math.max(this.#invited, this.#state.attempt)) {
+    else if (!this.#certifiedEarlier && attempt > Math.max(this.#invited, this.#state.attempt)) {
       this.#invited = attempt;
       this.#outbox.output({ type: 'invited', attempt });
     }
+  }
+
+  /**
+   * Votes for an earlier certificate's choice in the attempt that f + 1 banks have reached. They may be unable to believe
+   * that certificate, and then need this bank for a new one.
+   */
+  #joinAsHolder(): void {
+    if (!this.#certifiedEarlier) return;
+    const mayHaveForgottenVotes = this.#voter.hasLostLog && this.result.attempt === 0;
+    const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
+    if (attempt > this.#state.attempt && !mayHaveForgottenVotes)
+      this.#enter(attempt, this.#inheritedChoice!, 'certified under an earlier manifest');
+  }
+
+  /** Returns whether the bank may sign round 2, because no earlier manifest can have certified another choice. */
+  #mayConfirm(): boolean {
+    const { lock, choice } = this.#state;
+    // The lock's honest signers have made this check.
+    if (lock?.choice === choice) return true;
+    // The bank may have voted before the earlier quorum reached it.
+    if (this.#inheritedChoice && this.#inheritedChoice !== choice) return false;
+    return !this.#voter.awaitsHandover?.(this.#context.terms.id, this.rank);
   }
 
   #quorum(round: number): DecisionVote[] | null {
@@ -396,10 +446,10 @@ class DecisionMachine implements Decision {
    * at most once per timer period.
    */
   #sendCertificate(to: number): void {
-    if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
+    if (!this.#firstCertificate || to === this.#voter.bank || this.#answered.has(to)) return;
     if (this.#answered.size === 0) this.#setTimer();
     this.#answered.add(to);
-    this.#outbox.send(to, this.#finalContext.encode({ quorum: this.#certificate }));
+    for (const bytes of this.quorumMessages()) this.#outbox.send(to, bytes);
   }
 
   #onTimer(id: string): void {
@@ -407,17 +457,17 @@ class DecisionMachine implements Decision {
       decisionError('DECISION_INVALID', 'the timer belongs to another decision');
     this.#answered.clear();
     if (this.#certificate || this.#state.attempt === 0) return;
+    // Answering a vote sets the timer, so two holders would otherwise keep each other sending.
+    if (this.#certifiedEarlier && this.#resends >= RESENDS) return;
     this.#resends++;
     this.#resend();
   }
 
   #resend(): void {
-    for (const { context, quorum } of this.#inheritance.held) this.#broadcast({ quorum }, context);
-    if (this.#certificate) {
-      if (!this.#certifiedEarlier) this.#broadcast({ quorum: this.#certificate });
-      for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
-      this.#setTimer();
-    } else if (this.#state.attempt > 0) {
+    for (const bytes of this.quorumMessages()) this.#sendToAll(bytes);
+    const isVoting = !this.#certificate && this.#state.attempt > 0;
+    if (this.#firstCertificate) for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
+    if (isVoting) {
       // When an attempt stalls, each bank relays the votes that it received, once. That exposes equivocation.
       const received = this.#resends === 1 ? this.#votes.counted() : [];
       this.#broadcast({
@@ -425,12 +475,12 @@ class DecisionMachine implements Decision {
         quorum: this.#lock,
         proofs: [...this.#votes.proofs.values()],
       });
-      if (this.#resends < RESENDS) this.#setTimer();
     }
+    if (this.#firstCertificate || (isVoting && this.#resends < RESENDS)) this.#setTimer();
   }
 
   #outcome(): DecisionOutcome {
-    if (this.#certificate) return certifiedOutcome(this.#certificate);
+    if (this.#firstCertificate) return certifiedOutcome(this.#firstCertificate);
     const { size } = this.#voter;
     const { threshold } = this.#context.terms;
     const votes = this.#votes.counted();
@@ -450,8 +500,11 @@ class DecisionMachine implements Decision {
     this.#outbox.persist(this.#context.encode(parts));
   }
 
-  #broadcast(parts: Partial<DecisionMessage>, context = this.#context): void {
-    const bytes = context.encode(parts);
+  #broadcast(parts: Partial<DecisionMessage>): void {
+    this.#sendToAll(this.#context.encode(parts));
+  }
+
+  #sendToAll(bytes: Uint8Array): void {
     for (let to = 0; to < this.#voter.size; to++) if (to !== this.#voter.bank) this.#outbox.send(to, bytes);
   }
 }

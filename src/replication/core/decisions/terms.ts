@@ -51,12 +51,24 @@ export interface DecisionCommittee {
   verify(bank: number, statement: Uint8Array, signature: Uint8Array): boolean;
 }
 
+/** The rank of a lock or certificate. Locks are ordered by manifest, and then by attempt. */
+export interface QuorumRank {
+  /** The manifest's position in the history, from 0. */
+  readonly position: number;
+  readonly attempt: number;
+  readonly isCertificate: boolean;
+}
+
 /** One bank of a committee, with the means to sign its votes. */
 export interface DecisionVoter extends DecisionCommittee {
   /** The bank's index. */
   readonly bank: number;
   /** The committees of the earlier manifests, oldest first. */
   readonly predecessors?: readonly DecisionCommittee[];
+  /** Whether the bank once lost its log, and so may have cast votes that it does not know of. */
+  readonly hasLostLog?: boolean;
+  /** Returns whether the handover from the earlier manifests still keeps the bank from signing round 2. */
+  awaitsHandover?(id: string, rank: QuorumRank | undefined): boolean;
   /** Returns the bank's 64-byte signature over the statement. */
   sign(statement: Uint8Array): Uint8Array;
 }

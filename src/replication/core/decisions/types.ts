@@ -102,8 +102,8 @@ export interface DecisionResult extends DecisionRecord, DecisionGuarantee {
   /** The id of the manifest to which the terms and bank indices refer: the certificate's, else the one in force. */
   readonly consortiumId: Uint8Array;
   /**
-   * Whether another manifest has certified the opposite outcome, or may have. That can happen only if at least two
-   * banks joined or left while the question was open. People must then settle the question.
+   * Whether the bank holds certificates of two manifests for opposite outcomes. That can happen only if several banks
+   * left before they had handed the question over, or more than f were faulty. People must then settle it.
    */
   readonly isContested: boolean;
   /** The outcome, which is final only with a certificate. */

@@ -1,5 +1,7 @@
+import { encode } from '../../../crypto/encoding/encoding.js';
 import type { Random } from '../../../protocol/local/random.js';
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../sim/network/world.js';
+import { inventoryCodec } from '../../core/decisions/handover.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../core/decisions/votes.js';
 
@@ -46,10 +48,37 @@ export class ByzantineVoters {
     this.#observed.set(`${vote.bank}/${vote.attempt}/${vote.round}`, vote);
   }
 
-  /** Returns a Byzantine node that responds to each bank's latest vote. */
-  node(voter: DecisionVoter, adversary: DecisionAdversary): SimNode {
+  /** Returns messages with the locks and certificates that these voters can complete or invent with stolen keys. */
+  forgeWith(stolen: readonly DecisionVoter[]): Uint8Array[] {
+    const { rounds, threshold } = this.context.terms;
+    const seen = new Map(
+      [...this.#observed.values()].map((vote) => [`${vote.attempt}/${vote.choice}`, vote]),
+    );
+    return [...seen.values()]
+      .flatMap((vote) => [rounds - 1, rounds].map((round) => ({ ...vote, round })))
+      .map((like) => {
+        const votes = [...this.#assemble(like), ...stolen.map((voter) => this.context.sign(voter, like, ''))];
+        return [...new Map(votes.map((vote) => [vote.bank, vote])).values()].sort((a, b) => a.bank - b.bank);
+      })
+      .filter((quorum) => quorum.length >= threshold)
+      .map((quorum) => this.context.encode({ quorum }));
+  }
+
+  /**
+   * Returns a Byzantine node that responds to each bank's latest vote. Unless it is silent, it denies all earlier quorums
+   * in a handover, and shows each bank some of the forged ones.
+   */
+  node(voter: DecisionVoter, adversary: DecisionAdversary, forged: readonly Uint8Array[]): SimNode {
+    const { consortiumId, predecessors = [] } = voter;
+    const denial = encode(inventoryCodec, { consortiumId, completed: [...predecessors.keys()], entries: [] });
+    const shown = new Set<number>();
     const message = (to: number, bytes: Uint8Array): NodeEffects => {
-      if (!this.context.isOwn(bytes)) return NO_EFFECTS;
+      if (adversary === 'silent') return NO_EFFECTS;
+      if (!this.context.isOwn(bytes)) {
+        const quorums = shown.has(to) ? [] : forged.filter(() => this.random.chance(0.5));
+        shown.add(to);
+        return { send: [denial, ...quorums].map((bytes) => ({ to, bytes })), timers: [] };
+      }
       const vote = this.context.decode(bytes).votes.findLast(({ bank }) => bank === to);
       return vote
         ? { send: this.#answer(voter, adversary, vote).map((bytes) => ({ to, bytes })), timers: [] }
@@ -58,13 +87,15 @@ export class ByzantineVoters {
     return { ...SILENT_NODE, message };
   }
 
-  #answer(voter: DecisionVoter, adversary: DecisionAdversary, vote: DecisionVote): Uint8Array[] {
+  #answer(
+    voter: DecisionVoter,
+    adversary: Exclude<DecisionAdversary, 'silent'>,
+    vote: DecisionVote,
+  ): Uint8Array[] {
     const { context, random } = this;
     const signed = (changes: Partial<DecisionVote>): Uint8Array =>
       context.encode({ votes: [context.sign(voter, { ...vote, ...changes }, '')] });
     switch (adversary) {
-      case 'silent':
-        return [];
       case 'change-vote':
         return [signed({ round: 1, choice: 'approve' }), signed({ round: 2, choice: 'reject' })];
       case 'two-faced':

@@ -1,4 +1,6 @@
+import type { StepEffects } from '../../../consortium/machine/effects.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import type { Random } from '../../../protocol/local/random.js';
 import {
   type Crash,
@@ -9,6 +11,7 @@ import {
 import type { NetworkModel } from '../../../sim/network/network.js';
 import { NO_EFFECTS, type NodeEffects, World } from '../../../sim/network/world.js';
 import { type Decision, proposeDecision } from '../../core/decisions/decision.js';
+import { Handover, inventoryCodec } from '../../core/decisions/handover.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../core/decisions/types.js';
 import { type DecisionChoice, DecisionContext, type DecisionVote } from '../../core/decisions/votes.js';
@@ -28,6 +31,8 @@ interface DecisionSimulationOptions {
   readonly crashes?: { readonly chance: number; readonly untilMs: number };
   /** The simulation under the previous manifest. The banks that stay keep their logs. */
   readonly previous?: DecisionSimulation | undefined;
+  /** The voters of the previous manifest whose retired keys the Byzantine banks have stolen. */
+  readonly stolen?: readonly DecisionVoter[] | undefined;
 }
 
 /**
@@ -40,20 +45,16 @@ export class DecisionSimulation {
   readonly decisions = new Map<number, Decision>();
   /** The hosts of the honest banks, by index. */
   readonly hosts = new Map<number, VoterHost>();
+  readonly #coalition: ByzantineVoters;
 
   constructor(readonly options: DecisionSimulationOptions) {
-    const { voters, question, byzantine, network, random } = options;
+    const { voters, question, byzantine, network, random, previous, stolen } = options;
     const { terms } = proposeDecision(voters[0]!, question).result;
     const other = new DecisionContext(voters[0]!, {
       ...terms,
       id: terms.id === 'other' ? 'another' : 'other',
     });
-    this.checker = new DecisionChecker(
-      terms,
-      voters.length,
-      new Set(byzantine.keys()),
-      options.previous?.checker,
-    );
+    this.checker = new DecisionChecker(terms, voters.length, new Set(byzantine.keys()), previous?.checker);
     const coalition = new ByzantineVoters(
       new DecisionContext(voters[0]!, terms),
       voters.filter(({ bank }) => byzantine.has(bank)),
@@ -61,9 +62,11 @@ export class DecisionSimulation {
       random.fork('liars'),
       (vote) => other.sign(voters[vote.bank]!, vote, ''),
     );
+    this.#coalition = coalition;
+    const forged = previous && stolen ? previous.#coalition.forgeWith(stolen) : [];
     const nodes = voters.map((voter) => {
       const adversary = byzantine.get(voter.bank);
-      if (adversary) return coalition.node(voter, adversary);
+      if (adversary) return coalition.node(voter, adversary, forged);
       const host = new VoterHost(voter, this, coalition);
       this.hosts.set(voter.bank, host);
       return host;
@@ -102,6 +105,7 @@ type VoterStep = SimulatedStep & { readonly output: readonly DecisionOutput[] };
 /** The simulated host of an honest voter. It crashes at random, and shows the votes that it signs to the checker. */
 class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   #decision!: Decision;
+  #handover!: Handover;
 
   constructor(
     private readonly voter: DecisionVoter,
@@ -135,10 +139,29 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   /** Steps the state machine with one input. A crash while sending loses a random half of the messages. */
   protected step([input]: InputBatch<DecisionInput>): VoterStep {
     const { options } = this.simulation;
-    const { persist, send, timers, output } = this.#decision.step(input);
+    const { persist, send, timers, output } = this.#handle(input);
     const crash = persist.length + send.length > 0 ? this.#drawCrash() : undefined;
     const surviving = crash?.during === 'send' ? send.filter(() => options.random.chance(0.5)) : send;
     return { persist, send: surviving, timers, output, crash };
+  }
+
+  /** Passes an input to the decision. After a change of manifest, the bank also sends its inventory with each resend. */
+  #handle(input: DecisionInput): StepEffects<DecisionOutput> {
+    const { previous, question } = this.simulation.options;
+    const { consortiumId, banks, bank } = this.voter;
+    if (previous && input.type === 'message' && equalBytes(input.bytes.subarray(0, 32), consortiumId)) {
+      this.#handover.receive(input.from, decode(inventoryCodec, input.bytes));
+      // An empty message lets the decision advance.
+      return this.#decision.step({ ...input, bytes: this.coalition.context.encode({}) });
+    }
+    const effects = this.#decision.step(input);
+    if (!previous || input.type === 'message') return effects;
+    const { rank } = this.#decision;
+    const ranks = new Map(rank ? [[question.id, rank]] : []);
+    this.#handover.complete(ranks);
+    const bytes = encode(inventoryCodec, this.#handover.inventory(ranks));
+    const inventories = [...banks.keys()].filter((to) => to !== bank).map((to) => ({ to, bytes }));
+    return { ...effects, send: [...effects.send, ...inventories] };
   }
 
   protected onCrash(step: VoterStep, crash: Crash): void {
@@ -163,7 +186,12 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   }
 
   #open(log: readonly Uint8Array[]): void {
-    this.#decision = proposeDecision(this.voter, { ...this.simulation.options.question, log });
+    this.#handover = new Handover(this.voter);
+    const voter: DecisionVoter = {
+      ...this.voter,
+      awaitsHandover: (id, rank) => this.#handover.awaited(id, rank).length > 0,
+    };
+    this.#decision = proposeDecision(voter, { ...this.simulation.options.question, log });
     this.simulation.decisions.set(this.voter.bank, this.#decision);
   }
 
