@@ -1,7 +1,7 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { DecisionVoter } from '../../../src/replication/core/decisions/terms.js';
-import { DECISION_CHOICES } from '../../../src/replication/core/decisions/votes.js';
+import { DECISION_CHOICES, type DecisionChoice } from '../../../src/replication/core/decisions/votes.js';
 import {
   DECISION_ADVERSARIES,
   type DecisionAdversary,
@@ -39,6 +39,11 @@ export interface DecisionScenario {
   readonly change: 'add' | 'remove' | 'rotate' | 'grow' | 'replace' | null;
   /** Whether the Byzantine banks get the keys that the change retires. */
   readonly theft: boolean;
+  /**
+   * The strategy of all Byzantine banks in an attack on the change, if there is one. The holders of locks and certificates
+   * are then cut off until the network heals, and every host wants the opposite of their choice.
+   */
+  readonly attack: 'two-faced' | 'silent' | null;
 }
 
 /** The result of one run. */
@@ -82,6 +87,7 @@ export function drawDecisionScenario(seed: number, given: Partial<DecisionScenar
       ...(banks >= 4 ? (['grow', 'replace'] as const) : []),
     ] as const),
     theft: random.chance(0.5),
+    attack: random.pick([null, null, 'two-faced', 'silent'] as const),
     ...given,
   };
 }
@@ -91,6 +97,7 @@ export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator
   const { attempts, adversaries } = scenario;
   if (scenario.change) yield { ...scenario, change: null };
   if (scenario.theft) yield { ...scenario, theft: false };
+  if (scenario.attack) yield { ...scenario, attack: null };
   if (attempts > 1) yield { ...scenario, attempts: attempts - 1 };
   for (const i of adversaries.keys()) yield { ...scenario, adversaries: adversaries.toSpliced(i, 1) };
   for (const chance of ['drop', 'late', 'crash', 'split'] as const)
@@ -107,7 +114,11 @@ interface Committee {
 }
 
 /** Draws the committee after a change. Byzantine banks stay so, and a newcomer may be one if f allows it. */
-function successorOf(before: Committee, { change, theft }: DecisionScenario, random: Random): Committee {
+function successorOf(
+  before: Committee,
+  { change, theft, attack }: DecisionScenario,
+  random: Random,
+): Committee {
   const [voter] = before.voters;
   const names = before.places.map((place) => voter!.banks[place]!.id);
   const byzantine = names.slice(0, before.adversaries.length);
@@ -121,8 +132,11 @@ function successorOf(before: Committee, { change, theft }: DecisionScenario, ran
     .toSpliced(byzantine.length, 0, ...newcomers)
     .filter((name) => !leaving.includes(name));
   const ids = random.shuffle([...members]);
-  // The handover after a replacement can need an inventory from every remaining bank, even a false one.
-  const strategies = DECISION_ADVERSARIES.filter((each) => change !== 'replace' || each !== 'silent');
+  const drawStrategy = (): DecisionAdversary => {
+    const strategy = attack ?? random.pick(['two-faced', random.pick(DECISION_ADVERSARIES)] as const);
+    // The handover after a replacement can need an inventory from every remaining bank, even a false one.
+    return change === 'replace' && strategy === 'silent' ? 'flood' : strategy;
+  };
   return {
     voters: successorVoters(voter!, ids, rotated),
     places: members.map((name) => ids.indexOf(name)),
@@ -130,7 +144,7 @@ function successorOf(before: Committee, { change, theft }: DecisionScenario, ran
     adversaries: [...byzantine, ...newcomers]
       .filter((name) => ids.includes(name))
       .slice(0, maxFaults(ids.length))
-      .map(() => random.pick(['two-faced', random.pick(strategies)])),
+      .map(drawStrategy),
   };
 }
 
@@ -140,20 +154,33 @@ function isSplitByThief({ options, decisions }: DecisionSimulation): boolean {
   return (options.stolen?.length ?? 0) > 1 && locks.size > 1;
 }
 
+/** Returns the choice of each honest bank's certificate or lock, by the bank's name. */
+function heldChoices({ decisions, options }: DecisionSimulation): Map<string, DecisionChoice> {
+  const choices = new Map<string, DecisionChoice>();
+  for (const [bank, { result }] of decisions) {
+    const choice = result.certificate?.[0]?.choice ?? result.lockedOn;
+    if (choice) choices.set(options.voters[0]!.banks[bank]!.id, choice);
+  }
+  return choices;
+}
+
 function simulationOf(
-  { rounds, attempts, drop, late, crash, split }: DecisionScenario,
+  { rounds, attempts, drop, late, crash, split, attack }: DecisionScenario,
   { voters, places, adversaries, stolen }: Committee,
   random: Random,
   previous?: DecisionSimulation,
 ): DecisionSimulation {
   const banks = voters.length;
   const untilMs = attempts * ATTEMPT_MS;
+  const holders = attack && previous ? heldChoices(previous) : null;
+  const sideOf = (bank: number): number =>
+    holders ? Number(holders.has(voters[0]!.banks[bank]!.id)) : random.int(2);
   // Byzantine banks are in no group, so they reach both sides.
   const partitions = Array.from({ length: attempts }, (_, i) => {
     const groups: number[][] = [[], []];
-    for (const bank of places.slice(adversaries.length)) random.pick(groups).push(bank);
+    for (const bank of places.slice(adversaries.length)) groups[sideOf(bank)]!.push(bank);
     return { fromMs: i * ATTEMPT_MS, untilMs: (i + 1) * ATTEMPT_MS, groups };
-  }).filter(() => random.chance(split));
+  }).filter(() => holders || random.chance(split));
   return new DecisionSimulation({
     voters,
     previous,
@@ -182,6 +209,7 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
   let attempt = 1;
   let hidden = false;
   let isHiddenAtChange = false;
+  let opposite: DecisionChoice | undefined;
   const voteUnderFaults = (): void => {
     const { checker, world, decisions } = simulation;
     const honest = [...decisions.keys()];
@@ -191,7 +219,7 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
       const many = checker.terms.threshold - checker.byzantine.size + random.pick([0, 0, 0, 0, 1, -1]);
       for (const [i, bank] of random.shuffle(honest).entries()) {
         const opinion = i < many ? sides[now % 2]! : random.pick([sides[(now + 1) % 2]!, 'abstain'] as const);
-        world.after(random.int(50), () => simulation.vote(bank, now, opinion));
+        world.after(random.int(50), () => simulation.vote(bank, now, opposite ?? opinion));
         // A host that was down tries again, possibly with another opinion.
         world.after(600, () => simulation.vote(bank, now, random.pick(DECISION_CHOICES)));
       }
@@ -204,12 +232,14 @@ export function runDecision(scenario: DecisionScenario): DecisionVerdict {
     // Nothing flows back to an earlier manifest, so this order also covers banks that switch at different times.
     if (scenario.change) {
       isHiddenAtChange = first.checker.isHidden;
+      const [held] = heldChoices(first).values();
+      if (scenario.attack && held) opposite = held === 'approve' ? 'reject' : 'approve';
       simulation = simulationOf(scenario, successorOf(genesis, scenario, random), random, first);
       voteUnderFaults();
     }
     simulation.wait((scenario.attempts + 3) * ATTEMPT_MS);
     // One attempt spreads the locks, one decides, and each withheld lock can spoil one more.
-    const opinion = sides[attempt % 2]!;
+    const opinion = opposite ?? sides[attempt % 2]!;
     for (const last = attempt + scenario.attempts + 1; attempt <= last && !simulation.isFinal; attempt++) {
       for (const bank of simulation.decisions.keys()) simulation.vote(bank, attempt, opinion);
       simulation.wait(ATTEMPT_MS);
