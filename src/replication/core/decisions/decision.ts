@@ -224,6 +224,11 @@ class DecisionMachine implements Decision {
     return quorum?.votes[0]?.choice;
   }
 
+  /** The latest attempt that f + 1 banks, and so an honest one, have reached. */
+  get #reachedAttempt(): number {
+    return this.#votes.reachedBy(this.#voter.faults + 1);
+  }
+
   get #isContested(): boolean {
     const earlier = this.#inheritance.records.map(({ certificate }) => certificate.votes);
     const choices = [...earlier, this.#certificate].flatMap((votes) => votes?.[0]?.choice ?? []);
@@ -388,7 +393,7 @@ class DecisionMachine implements Decision {
       this.#broadcast({ votes: [this.#sign(next, this.#ownVotes[0]!.reason)] });
     }
     const certificate = this.#quorum(rounds);
-    const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
+    const attempt = this.#reachedAttempt;
     if (certificate) this.#certify(certificate);
     else if (!this.#certifiedEarlier && attempt > Math.max(this.#invited, this.#state.attempt)) {
       this.#invited = attempt;
@@ -403,7 +408,7 @@ class DecisionMachine implements Decision {
   #joinAsHolder(): void {
     if (!this.#certifiedEarlier) return;
     const mayHaveForgottenVotes = this.#voter.hasLostLog && this.result.attempt === 0;
-    const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
+    const attempt = this.#reachedAttempt;
     if (attempt > this.#state.attempt && !mayHaveForgottenVotes)
       this.#enter(attempt, this.#inheritedChoice!, 'certified under an earlier manifest');
   }
