@@ -402,7 +402,7 @@ export const engines = [
     edits: [
       {
         file: 'replication/core/host/hosted-replica.ts',
-        find: 'this.#client.flush(this.#replica.status.abstains);',
+        find: 'this.#client.flush(this.#replica.abstains);',
         replace: 'this.#client.flush();',
       },
     ],

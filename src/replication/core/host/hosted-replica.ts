@@ -540,10 +540,10 @@ export class HostedReplica {
 
   /** Batches this step's submissions and writes its log entries, which releases its tasks. */
   #commit(): void {
-    if (this.#hasNonce && this.#replica.status.abstains)
+    if (this.#hasNonce && this.#replica.abstains)
       this.#stepReplica({ type: 'nonce-ordered', index: this.#executor.applied });
     this.#hasNonce = false;
-    this.#client.flush(this.#replica.status.abstains);
+    this.#client.flush(this.#replica.abstains);
     this.#stepReplica({ type: 'drained' });
     // Callers are told that these batches never run, which must hold even if the bank is added again.
     if (this.#isRemoved && this.#client.withdrawAll('removed')) this.#log.requireSync();

@@ -235,6 +235,11 @@ export class Replica {
     };
   }
 
+  /** Whether the replica abstains. The host asks at every step, for which the whole status is too expensive. */
+  get abstains(): boolean {
+    return this.#engine.status.abstains;
+  }
+
   /** The number of Byzantine replicas that the engine tolerates. */
   get maxByzantine(): number {
     return this.#engine.maxByzantine;
