@@ -29,9 +29,11 @@ export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> =>
 function boundOf({ outlier: _, ...scenario }: Scenario, room: number): number {
   const { epochs, banks, byzantine } = scenario;
   const honest = honestOf(banks, byzantine);
+  // Under `private`, all runs of an epoch have the same datasets.
+  const runsWithNewData = scenario.oprf ? [] : (scenario.runs ?? []).slice(1);
   const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
     const { datasets } = datasetsOf(scenario, epoch);
-    const later = (scenario.runs ?? []).slice(1).map((_, i) => runDatasetsOf(scenario, epoch, i + 1));
+    const later = runsWithNewData.map((_, i) => runDatasetsOf(scenario, epoch, i + 1));
     return Math.max(
       ...[datasets, ...later].map((each) => countDifferingKeys(honest.map((bank) => each[bank]!))),
     );
