@@ -72,11 +72,18 @@ interface State {
 
 export type Profile = 'shared' | 'private';
 
+/** Encodes a bank's state in ten bits. A record takes two, and the claim one more for null. */
+function bankKey(bank: BankState): number {
+  const records = ((bank.claim ?? 4) << 4) | (bank.source << 2) | bank.base;
+  const flags = (Number(bank.isCurrent) << 2) | (Number(bank.isDelivered) << 1) | Number(bank.hasOutput);
+  return (records << 3) | flags;
+}
+
+const stateKey = ({ base, isSuspended, banks }: State): number =>
+  banks.reduce((key, bank) => key * 2 ** 10 + bankKey(bank), 2 * base + Number(isSuspended));
+
 const sorted = (banks: readonly BankState[]): BankState[] =>
-  banks
-    .map((bank) => [JSON.stringify(bank), bank] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, bank]) => bank);
+  banks.toSorted((a, b) => bankKey(a) - bankKey(b));
 
 const claimAgainst = (base: number, own: number): number | null => (own === base ? null : own);
 
@@ -155,7 +162,7 @@ export function searchHistories(profile: Profile, weakened: Partial<Rules> = {})
   const rules = { ...RULES, ...weakened };
   const fresh = { source: 0, base: 0, isCurrent: true, claim: null, isDelivered: true, hasOutput: true };
   const initial: State = { base: 0, isSuspended: false, banks: [fresh, fresh, fresh] };
-  return breadthFirst<State, Violation>(initial, function* (state) {
+  function* successors(state: State): Generator<State | Violation> {
     for (const [index, bank] of state.banks.entries())
       for (const next of bankSteps(bank, state.base, profile, rules))
         yield { ...state, banks: sorted(state.banks.map((each, at) => (at === index ? next : each))) };
@@ -169,7 +176,8 @@ export function searchHistories(profile: Profile, weakened: Partial<Rules> = {})
       isSuspended: false,
       banks: sorted(state.banks.map((bank) => ({ ...bank, isCurrent: false }))),
     };
-  });
+  }
+  return breadthFirst<State, Violation>(initial, successors, stateKey);
 }
 
 const MISCOUNTED = 'a bank is counted for a record that it does not hold';
