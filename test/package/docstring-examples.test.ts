@@ -5,12 +5,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { namesNeedingExamples, promisedOutput, runnableExamples } from '../../tools/api/rules.js';
 import { readSurfaces } from '../../tools/api/surface.js';
 import { ROOT } from '../cli/built.js';
+import { V8_FLAGS } from '../runner/v8-flags.js';
 import { transpiled } from './consumer.js';
 import { docstringExamples } from './documents.js';
-import { FIXTURES } from './example-fixtures.js';
+import { FIXTURES, type Surroundings } from './example-fixtures.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
+const TIMEOUT_MS = 240_000;
 
 /** The examples that are whole programs. The others are fragments, which package.test.ts only type-checks. */
 const programs = docstringExamples()
@@ -23,6 +25,46 @@ beforeAll(() => {
   project.link(Object.keys(PACKAGE.peerDependencies).map((name) => `node_modules/${name}`));
 });
 afterAll(() => project.remove());
+
+type Program = (typeof programs)[number];
+
+/** Writes an example into a directory of its own, and returns its path. */
+const write = ({ code, index }: Program): string =>
+  project.write(`example-${index}/example.mjs`, transpiled(code));
+
+/**
+ * Runs the examples that its arguments name, each in its own directory, and prints a null character after each. The event
+ * `beforeExit` shows that an example has left nothing running, so that a process of its own would have ended.
+ */
+const RUNNER = `
+import { once } from 'node:events';
+import { dirname } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+
+for (const path of process.argv.splice(2)) {
+  process.chdir(dirname(path));
+  await import(pathToFileURL(path));
+  await setImmediate();
+  await once(process, 'beforeExit');
+  process.stdout.write('\\0');
+}
+`;
+
+/** Runs examples in one process, which loads the package only once, and returns the output of each. */
+async function outputsOf(paths: readonly string[], variables: Surroundings['env'] = {}): Promise<string[]> {
+  const args = [...V8_FLAGS, project.write('runner.mjs', RUNNER), ...paths];
+  const env = { ...process.env, FORCE_COLOR: '0', ...variables };
+  // The limit kills an example that hangs, before the test's own limit abandons it.
+  const { stdout } = await run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000 });
+  return stdout.split('\0');
+}
+
+function expectPromisedOutput({ code }: Program, output: string | undefined): void {
+  const promised = promisedOutput(code);
+  expect(promised, 'an example needs a line such as `console.log(1 + 1); // 2`').not.toEqual([]);
+  expect(output).toBe(`${promised.join('\n')}\n`);
+}
 
 describe('the examples in docstrings', () => {
   it('include every example that the public API requires', () => {
@@ -42,22 +84,31 @@ describe('the examples in docstrings', () => {
     expect(programs.map(({ file }) => file)).toEqual(expect.arrayContaining(Object.keys(FIXTURES)));
   });
 
-  it.for(programs)(
+  describe('that need no fixture', () => {
+    const standalone = programs.filter(({ file }) => !FIXTURES[file]);
+    let outputs: readonly string[];
+    beforeAll(async () => {
+      outputs = await outputsOf(standalone.map(write));
+    }, TIMEOUT_MS);
+
+    it.for(standalone)('print what their comments say, and exit: $place', (program) => {
+      expectPromisedOutput(program, outputs[standalone.indexOf(program)]);
+    });
+  });
+
+  it.for(programs.filter(({ file }) => FIXTURES[file]))(
     'print what their comments say, and exit: $place',
-    async ({ code, file, index }, { skip }) => {
-      const promised = promisedOutput(code);
-      expect(promised, 'an example needs a line such as `console.log(1 + 1); // 2`').not.toEqual([]);
-      const fixture = FIXTURES[file];
-      if (fixture?.lacks) skip(`needs ${fixture.lacks}`);
-      const path = project.write(`example-${index}/example.mjs`, transpiled(code));
-      const surroundings = await fixture?.start(dirname(path));
+    { timeout: TIMEOUT_MS },
+    async (program, { skip }) => {
+      const fixture = FIXTURES[program.file]!;
+      if (fixture.lacks) skip(`needs ${fixture.lacks}`);
+      const path = write(program);
+      const surroundings = await fixture.start(dirname(path));
       try {
-        const env = { ...process.env, FORCE_COLOR: '0', ...surroundings?.env };
-        // The limit kills an example that hangs, before the test's own limit abandons it.
-        const { stdout } = await run(process.execPath, [path], { cwd: dirname(path), env, timeout: 100_000 });
-        expect(stdout).toBe(`${promised.join('\n')}\n`);
+        const [output] = await outputsOf([path], surroundings.env);
+        expectPromisedOutput(program, output);
       } finally {
-        await surroundings?.stop?.();
+        await surroundings.stop?.();
       }
     },
   );

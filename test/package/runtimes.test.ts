@@ -94,7 +94,8 @@ it.for(RUNTIMES)(
   async ({ name, variable, version, args }, { skip }) => {
     const executable = process.env[variable];
     if (!executable) return skip(`needs ${name}: name its program in ${variable}`);
-    const { runtime, seals, results } = await outputOf(executable, args);
+    const { runtime, seals, results } =
+      executable === process.execPath ? reference : await outputOf(executable, args);
     expect(runtime).toMatch(version);
     expect(seals).toEqual(reference.seals);
     expect(results).toMatchObject(cases.map(({ expected }) => expected));

@@ -1,5 +1,5 @@
 // Builds a copy of the project that has neither matching nor replication, and reconciles with it.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
   mkdirSync,
@@ -73,9 +73,6 @@ function removeRegistrations(file: string): void {
   writeFileSync(file, text);
 }
 
-/** The edited sources, and those that import them directly or indirectly. The types of the others cannot have changed. */
-const affected = new Set<string>();
-
 beforeAll(() => {
   const filter = (_: string, target: string): boolean => !target.endsWith('node_modules');
   for (const name of COPIED) cpSync(join(ROOT, name), at(name), { recursive: true, filter });
@@ -87,28 +84,20 @@ beforeAll(() => {
   const build = at('tools/build.mjs');
   writeFileSync(build, read(build).replace("await import('./playground/build.mjs');", ''));
 
-  const imports = ts.sys
-    .readDirectory(at('src'), ['.ts'])
-    .flatMap((file) =>
-      ts
-        .preProcessFile(read(file))
-        .importedFiles.map(({ fileName }) => ({ file, target: targetOf(file, fileName) })),
-    );
-  for (const { file, target } of imports) if (isRemoved(target)) affected.add(file);
-  for (const file of affected) removeRegistrations(file);
-  for (const used of affected)
-    for (const { file, target } of imports) if (target === used) affected.add(file);
+  for (const file of ts.sys.readDirectory(at('src'), ['.ts'])) {
+    const { importedFiles } = ts.preProcessFile(read(file));
+    if (importedFiles.some(({ fileName }) => isRemoved(targetOf(file, fileName)))) removeRegistrations(file);
+  }
 }, 120_000);
 
 afterAll(() => rmSync(copy, { recursive: true }));
 
 it('has no type error', () => {
-  const { config } = ts.readConfigFile(at('tsconfig.json'), read);
-  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, copy);
-  const program = ts.createProgram([...affected], options);
-  const errors = [...affected].flatMap((file) => program.getSemanticDiagnostics(program.getSourceFile(file)));
-  expect(affected).toContain(at('src/node/bank/open-bank.ts'));
-  expect(ts.formatDiagnostics(errors, ts.createCompilerHost(options))).toBe('');
+  writeFileSync(at('tsconfig.check.json'), JSON.stringify({ extends: './tsconfig.json', include: ['src'] }));
+  const args = ['node_modules/typescript-native/bin/tsc', '-p', 'tsconfig.check.json', '--singleThreaded'];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
+  expect(stdout + stderr).toBe('');
+  expect(status).toBe(0);
 }, 240_000);
 
 it('builds, outvotes a wrong record, and verifies the result', () => {
