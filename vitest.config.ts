@@ -2,6 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { withCachedCrypto } from './test/runner/cached-crypto.js';
+import { withPlainExports } from './test/runner/plain-exports.js';
+import { LongestFirstSequencer } from './test/runner/sequencer.js';
 import { V8_FLAGS } from './test/runner/v8-flags.js';
 import { SLOW_FILES } from './test/slow-files.js';
 
@@ -19,6 +21,7 @@ const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
 const RUNS = [
   'test/{sim,matching/sim,replication/sim}/**/*.test.ts',
   'test/campaign/**/*.test.ts',
+  'test/package/figures.test.ts',
   'test/cli/**/{check,manifest,match,readme,reconcile,reconcile-for,reconcile-unreadable,result-limits,reveal-sign,simulate,verify}.test.ts',
 ];
 /** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
@@ -41,11 +44,11 @@ const ALONE = [
 export default defineConfig({
   plugins: [
     {
-      name: 'cached-crypto',
+      name: 'faster-modules',
       transform(source, path) {
-        const code = withCachedCrypto(source, path);
+        const code = withPlainExports(withCachedCrypto(source, path) ?? source, path);
         // Appended code moves no line, so the source map stays valid.
-        return code === null ? null : { code, map: null };
+        return code === source ? null : { code, map: null };
       },
     },
   ],
@@ -55,6 +58,7 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     globalSetup: ['test/runner/global-setup.ts'],
     setupFiles: ['test/runner/setup.ts', 'test/seeded.ts'],
+    sequence: { sequencer: LongestFirstSequencer },
     pool: 'forks',
     // Tests of real nodes often wait for a timer, and a third worker keeps two cores busy meanwhile.
     maxWorkers: process.env.npm_lifecycle_event === 'test:slow' ? 3 : 2,
