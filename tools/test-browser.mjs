@@ -66,7 +66,8 @@ async function testPages() {
     expect: { poll: { timeout: TIMEOUT_MS / 2 } },
   };
   // By default vitest leaves one core unused, so on two cores the files would run one after another.
-  const options = { root, watch: false, config: false, include, maxWorkers: 2, ...times };
+  // No file replaces a module, so each worker loads the sources only once.
+  const options = { root, watch: false, config: false, include, maxWorkers: 2, isolate: false, ...times };
   const tests = await startVitest('test', [], options);
   await tests.close();
 }
