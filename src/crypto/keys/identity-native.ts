@@ -92,8 +92,12 @@ function createBackend(node: NodeCrypto, importSecret: ImportSecret): NativeEd25
 function passesSelfTest(native: NativeEd25519): boolean {
   const secret = new Uint8Array(32).fill(7);
   const message = new Uint8Array(40).fill(9);
-  const key = ed25519.getPublicKey(secret);
-  const signature = ed25519.sign(message, secret);
+  // These are noble's results. Computing them would build its table of the base point in every process.
+  const key = fromHex('ea4a6c63e29c520abef5507b132ec5f9954776aebebe7b92421eea691446d22c');
+  const signature = fromHex(
+    '758b59305d8524743d32151f41421c65b2b9d290ce91aa21d292d1ebfffe0ca4' +
+      'f22fd23d81a806294b9e020dc47418d85d3a8ef74a12dca772d98deaf4d51800',
+  );
   const { ORDER } = ed25519.Point.Fn;
   const scalar = ed25519.Point.Fn.fromBytes(signature.subarray(32));
   const raised = Uint8Array.from({ length: 32 }, (_, i) =>
