@@ -1,4 +1,4 @@
-import { ed25519, x25519 } from '@noble/curves/ed25519.js';
+import { x25519 } from '@noble/curves/ed25519.js';
 import { entropyToMnemonic, mnemonicToEntropy, mnemonicToSeedSync, validateMnemonic } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 import { deriveSeedTree } from 'micro-key-producer/bls.js';
@@ -381,6 +381,6 @@ const derivePublicKeys = (bls: Bls, secrets: BankSecrets): BankPublicKeys => ({
   possession: secrets.use('bls', (key) => bls.provePossession(key)),
   identity: secrets.publicIdentity(),
   // RFC 9381 §5.5 expands and multiplies an edwards25519 secret key as RFC 8032 does.
-  vrf: secrets.use('vrf', (key) => ed25519.getPublicKey(key)),
+  vrf: secrets.use('vrf', (key) => identity.publicKey(key)),
   x25519: secrets.use('x25519', (key) => x25519.getPublicKey(key)),
 });
