@@ -1,10 +1,30 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+/** The free space that the tests may need. A container's file system in memory is often much smaller. */
+const MIN_FREE_BYTES = 2 ** 32;
+
+/** Whether Linux's file system in memory is large enough, and lets tests run the scripts that they write. */
+function canUseMemory(): boolean {
+  if (process.platform !== 'linux') return false;
+  const mount = readFileSync('/proc/mounts', 'utf8')
+    .match(/ \/dev\/shm tmpfs rw.*/g)
+    ?.at(-1);
+  if (!mount || mount.includes('noexec')) return false;
+  const { bavail, bsize } = statfsSync('/dev/shm');
+  return bavail * bsize >= MIN_FREE_BYTES;
+}
+
+/**
+ * The start of each folder's path. Nodes sync their files often, which on a disk blocks all the nodes of a process. Only a power
+ * failure could show the difference, and src/testing simulates those.
+ */
+const PREFIX = canUseMemory() ? '/dev/shm/banks-' : join(tmpdir(), 'concordat-');
+
 /** A temporary folder whose files a test may alter. */
 export class Folder {
-  readonly path = mkdtempSync(join(tmpdir(), 'concordat-'));
+  readonly path = mkdtempSync(PREFIX);
 
   /** Returns the path of a file in the folder. */
   at(name: string): string {
