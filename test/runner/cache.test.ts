@@ -20,6 +20,13 @@ it('shares results through files, and gives each caller bytes of its own', () =>
   expect(elsewhere()).toStrictEqual(Uint8Array.of(7));
 });
 
+it('computes a result whose claim is never released, and keeps no claim after a failure', () => {
+  const other = oncePerRun('claimed', () => 7);
+  expect(oncePerRun('claimed', () => other())()).toBe(7);
+  expect(oncePerRun('failing', () => expect.fail('refused'))).toThrow('refused');
+  expect(readdirSync(process.env.CONCORDAT_TEST_CACHE!).join()).not.toContain('failing-');
+});
+
 it('computes every time if the cache is turned off', () => {
   vi.stubEnv('CONCORDAT_TEST_CACHE', '');
   onTestFinished(() => void vi.unstubAllEnvs());

@@ -1,7 +1,7 @@
 // Caches the results of pure functions. The function itself computes every result at least once in a run, and a call that throws
 // is never cached.
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { threadId } from 'node:worker_threads';
@@ -10,6 +10,10 @@ type PureFunction = (...args: never[]) => unknown;
 
 /** The number of results of one function at which a process forgets them. */
 const MAX_RESULTS = 20_000;
+
+/** The longest wait for a result that another process is computing. A test may have killed or suspended that process. */
+const MAX_WAIT_MS = 1000;
+const POLL_MS = 10;
 
 /** Whether the current test file uses the cache. */
 export const isCaching = (): boolean => Boolean(process.env.CONCORDAT_TEST_CACHE);
@@ -55,17 +59,39 @@ export function oncePerProcess<F extends PureFunction>(pure: F): F {
   });
 }
 
+/** Waits while another process holds a claim. Banks that start together all need the same results at the same moment. */
+function waitForRelease(claim: string): void {
+  for (let waited = 0; waited < MAX_WAIT_MS && existsSync(claim); waited += POLL_MS)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
+}
+
+function release(claim: string): void {
+  try {
+    unlinkSync(claim);
+  } catch (error) {
+    // Two processes can hold the same claim, and then both compute.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+}
+
 /** Like {@link oncePerProcess}, and shares the results with all processes of the run. They must be plain data. */
 export function oncePerRun<F extends PureFunction>(name: string, pure: F): F {
   const shared = intercept(pure, (digest, compute) => {
     const file = join(process.env.CONCORDAT_TEST_CACHE!, `${name}-${digest}`);
+    const claim = `${file}-claim`;
+    if (!existsSync(file)) waitForRelease(claim);
     if (existsSync(file)) return deserialize(readFileSync(file));
-    const result = compute();
-    // Tests kill processes at any moment, so a result appears whole or not at all.
-    const partial = `${file}-${process.pid}-${threadId}`;
-    writeFileSync(partial, serialize(result));
-    renameSync(partial, file);
-    return result;
+    writeFileSync(claim, '');
+    try {
+      const result = compute();
+      // Tests kill processes at any moment, so a result appears whole or not at all.
+      const partial = `${file}-${process.pid}-${threadId}`;
+      writeFileSync(partial, serialize(result));
+      renameSync(partial, file);
+      return result;
+    } finally {
+      release(claim);
+    }
   });
   return oncePerProcess(shared);
 }

@@ -30,6 +30,7 @@ const APPENDED: Readonly<Record<string, readonly string[]>> = {
     'deriveSecrets = (...args) => (testCache.isCaching() ? new BankSecrets(deriveOnce(...args)) : derive(...args));',
   ],
   'keys/public-key': [perRun('edwardsKeyFault')],
+  'oprf/ristretto-noble': [perProcess('decode')],
 };
 
 /** Returns the code of a module of src/ or dist/ with its functions cached, or null if it has none to cache. */
