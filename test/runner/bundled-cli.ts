@@ -1,12 +1,14 @@
 // Bundles the built command line for the tests that start it dozens of times. Such a process would spend most of its time on
-// loading 800 modules, and on the arithmetic that cached-crypto.ts caches. test/cli/main.test.ts, the tests of the guides in
+// compiling 800 modules, and on the arithmetic that cached-crypto.ts caches. test/cli/main.test.ts, the tests of the guides in
 // test/package and tools/harness run dist/ as it is shipped.
-import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
+import { vi } from 'vitest';
+import * as thread from '../../src/system/thread.js';
 import { build, ROOT } from '../cli/built.js';
 import { PACKAGE } from '../package/installed.js';
 import { withCachedCrypto } from './cached-crypto.js';
@@ -14,6 +16,7 @@ import { V8_FLAGS } from './v8-flags.js';
 
 const DIST = join(ROOT, 'dist', sep);
 const FOLDER = join(process.env.CONCORDAT_TEST_RUN!, 'cli');
+const LOADER = join(import.meta.dirname, 'precompiled.cjs');
 
 /** The programs of dist/ that are bundled, by their names in the bundle. */
 const PROGRAMS = {
@@ -23,38 +26,78 @@ const PROGRAMS = {
   partition: 'node/temporal/job-process.js',
 };
 
+type Program = keyof typeof PROGRAMS;
+
+/** The programs in each script. The OPRF's threads are many and need few modules, so they have a small script of their own. */
+const SCRIPTS: Readonly<Record<string, readonly Program[]>> = {
+  'commands.cjs': ['main', 'command', 'partition'],
+  'oprf.cjs': ['oprf'],
+};
+
+/** Returns the URL of the file that starts a bundled program. */
+const launcherOf = (name: string): URL => pathToFileURL(join(FOLDER, `${name}.mjs`));
+
+/** Moves a program's statements into the function `start`, because a script cannot await outside a function. */
+function asFunction(code: string): string {
+  const imports = /^import [^;]+;/gm;
+  const statements = code.replace(/^#!.*/, '').replaceAll(imports, '');
+  return `${code.match(imports)!.join('\n')}\nexport async function start() {${statements}}`;
+}
+
 /** Returns a module of dist/ that still finds the files beside it, and starts the bundled programs. */
 function relocated(path: string): string {
   let code = readFileSync(path, 'utf8').replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
-  for (const [name, program] of Object.entries(PROGRAMS))
-    code = code.replaceAll(`builtProgram("${program}")`, `new URL('./${name}.mjs', import.meta.url)`);
-  if (path === join(DIST, PROGRAMS.main)) {
-    const tune = `process.getBuiltinModule('node:v8').setFlagsFromString('${V8_FLAGS.join(' ')}');`;
-    code = code.replace(/^#!.*/, tune);
+  for (const [name, program] of Object.entries(PROGRAMS)) {
+    code = code.replaceAll(`builtProgram("${program}")`, `new URL(${JSON.stringify(launcherOf(name))})`);
+    if (path === join(DIST, program)) code = asFunction(code);
   }
   return withCachedCrypto(code, path) ?? code;
+}
+
+/** Returns one script for precompiled.cjs with these programs. A module is still evaluated only when it is imported. */
+async function bundledScript(names: readonly Program[]): Promise<string> {
+  const load = ({ path }: esbuild.OnLoadArgs) =>
+    path.startsWith(DIST) ? { contents: relocated(path) } : null;
+  const choices = names.map(
+    (name) => `if (program === '${name}') module.exports = require('./${PROGRAMS[name]}');`,
+  );
+  const { outputFiles } = await esbuild.build({
+    stdin: { contents: choices.join('\n'), resolveDir: DIST },
+    write: false,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    mainFields: ['module', 'main'],
+    external: Object.keys(PACKAGE.peerDependencies),
+    minifyWhitespace: true,
+    legalComments: 'none',
+    lineLimit: 200,
+    plugins: [{ name: 'relocate', setup: ({ onLoad }) => onLoad({ filter: /dist/ }, load) }],
+    logLevel: 'error',
+  });
+  // A script that is loaded from bytecode cannot import by itself.
+  return outputFiles[0]!.text.replaceAll(/\bimport\(/g, 'importModule(');
+}
+
+/** Writes a script, its bytecode and the launchers of its programs. */
+async function writeScript(outdir: string, file: string, names: readonly Program[]): Promise<void> {
+  const flags = V8_FLAGS.join(' ');
+  writeFileSync(join(outdir, file), await bundledScript(names));
+  execFileSync(process.execPath, [LOADER, join(outdir, file), flags]);
+  for (const name of names) {
+    const launcher = [
+      "import { createRequire } from 'node:module';",
+      `const { run } = createRequire(import.meta.url)(${JSON.stringify(LOADER)});`,
+      `await run(...${JSON.stringify([join(FOLDER, file), flags, name])});`,
+    ];
+    writeFileSync(join(outdir, `${name}.mjs`), launcher.join('\n'));
+  }
 }
 
 async function bundle(): Promise<void> {
   build();
   const outdir = mkdtempSync(`${FOLDER}-`);
-  const load = ({ path }: esbuild.OnLoadArgs) =>
-    path.startsWith(DIST) ? { contents: relocated(path) } : null;
-  await esbuild.build({
-    entryPoints: Object.entries(PROGRAMS).map(([out, program]) => ({ out, in: join(DIST, program) })),
-    outdir,
-    outExtension: { '.js': '.mjs' },
-    bundle: true,
-    splitting: true,
-    platform: 'node',
-    format: 'esm',
-    mainFields: ['module', 'main'],
-    external: Object.keys(PACKAGE.peerDependencies),
-    // CommonJS packages load the modules of Node.js with `require`.
-    banner: { js: 'const require = (name) => process.getBuiltinModule(name);' },
-    plugins: [{ name: 'relocate', setup: ({ onLoad }) => onLoad({ filter: /dist/ }, load) }],
-    logLevel: 'error',
-  });
+  for (const [file, names] of Object.entries(SCRIPTS)) await writeScript(outdir, file, names);
   try {
     renameSync(outdir, FOLDER);
   } catch (error) {
@@ -67,6 +110,15 @@ if (!existsSync(FOLDER)) await bundle();
 
 /** The path of the bundled command line. */
 export const BUNDLED_CLI = join(FOLDER, 'main.mjs');
+
+/** Makes the code in this process start the bundled programs, until the returned spy is restored. */
+export function startBundledPrograms() {
+  const { builtProgram } = thread;
+  return vi.spyOn(thread, 'builtProgram').mockImplementation((path) => {
+    const name = Object.entries(PROGRAMS).find(([, program]) => program === path)?.[0];
+    return name ? launcherOf(name) : builtProgram(path);
+  });
+}
 
 /** Runs the bundled command line in `cwd`, for commands that must run at the same time. Rejects if the command fails. */
 export const concurrently = (cwd: string, ...args: readonly string[]) =>

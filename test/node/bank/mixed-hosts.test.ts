@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { expect, it, vi } from 'vitest';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { freeAddresses, PASSWORD } from '../service/world.js';
 
 const EMBEDDED = ['north', 'south'];
@@ -16,7 +17,6 @@ const ROWS = [
   { id: '2', balance: '7.00' },
 ];
 const EXAMPLE = join(ROOT, 'examples/embedded');
-const CLI = join(ROOT, 'dist/cli/main.js');
 
 it('two embedded banks and two nodes seal three epochs under the private profile, and refuse no message', {
   timeout: 300_000,
@@ -51,14 +51,14 @@ it('two embedded banks and two nodes seal three epochs under the private profile
   const setups = BANKS.map((bank) => {
     const data = COMMANDS.includes(bank) ? ['--data', `${bank}.csv`] : [];
     const options = ['--bank', bank, '--http', pageOf(bank), '--kdf-cost', '10', ...data];
-    return start(CLI, 'node', 'init', 'consortium.json', ...options);
+    return start(BUNDLED_CLI, 'node', 'init', 'consortium.json', ...options);
   });
   for (const setup of setups) expect((await setup.closed)[0], setup.stderr).toBe(0);
   expect(setups[0]!.lines.join(' ').replace(/\s+/g, ' ')).toContain("openBank({ config: 'north/node.json'");
   expect(folder.json('north/manifest.json').profile).toBe('private');
 
   const programs = EMBEDDED.map((bank) => start(join(EXAMPLE, 'bank.mjs'), `${bank}/node.json`));
-  const nodes = COMMANDS.map((bank) => start(CLI, 'node', '--config', `${bank}/node.json`));
+  const nodes = COMMANDS.map((bank) => start(BUNDLED_CLI, 'node', '--config', `${bank}/node.json`));
   const isDone = () =>
     programs.every(({ lines, stderr }) => lines.length >= 3 || stderr !== '') &&
     COMMANDS.every((bank) => existsSync(folder.at(`${bank}/results/000002`)));

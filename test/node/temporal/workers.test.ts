@@ -16,7 +16,7 @@ import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort } from '../../ports.js';
-import { BUNDLED_CLI, concurrently } from '../../runner/bundled-cli.js';
+import { BUNDLED_CLI, concurrently, startBundledPrograms } from '../../runner/bundled-cli.js';
 
 const { TEMPORAL_BIN } = process.env;
 const BANKS = ['north', 'south', 'east', 'west'];
@@ -100,6 +100,8 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
 
   beforeAll(async () => {
     build();
+    // The example that runs west starts its partitions from dist/ as it is shipped.
+    startBundledPrograms();
     Runtime.install({ logger: new DefaultLogger('ERROR') });
     folder = new Folder();
     const port = await reservePort();
@@ -134,6 +136,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     stop.abort();
     await Promise.allSettled(workers);
     await Promise.all(processes.map(kill));
+    vi.restoreAllMocks();
     folder.remove();
   }, TIMEOUT_MS);
 
