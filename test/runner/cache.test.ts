@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { loadBls } from '../../src/crypto/bls/load.js';
 import { edwardsKeyFault } from '../../src/crypto/keys/public-key.js';
 import { oncePerProcess, oncePerRun } from './cache.js';
 
@@ -38,4 +39,18 @@ it('computes every time if the cache is turned off', () => {
 it('is applied to the sources', () => {
   expect(edwardsKeyFault(new Uint8Array(32))).toBe('small-order');
   expect(readdirSync(process.env.CONCORDAT_TEST_RUN!).join()).toContain('edwardsKeyFault-');
+});
+
+it('never gives the verdict on a signature to another key, an unproven key or another message', async () => {
+  const bls = await loadBls();
+  const secrets = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
+  const [key, other] = secrets.map((secret) =>
+    bls.proveKey(bls.publicKey(secret), bls.provePossession(secret)),
+  );
+  const message = Uint8Array.of(1);
+  const signature = bls.sign(secrets[0]!, message);
+  expect(bls.fastAggregateVerify([key!], message, signature)).toBe(true);
+  expect(bls.fastAggregateVerify([key!], Uint8Array.of(2), signature)).toBe(false);
+  for (const wrong of [other, key!.bytes, { bytes: key!.bytes }])
+    expect(bls.fastAggregateVerify([wrong as never], message, signature)).toBe(false);
 });

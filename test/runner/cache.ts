@@ -8,6 +8,9 @@ import { threadId } from 'node:worker_threads';
 
 type PureFunction = (...args: never[]) => unknown;
 
+/** Returns the values that determine the result of a call, or null if the call must not be cached. */
+type Identify = (...args: unknown[]) => unknown[] | null;
+
 /** The number of results of one function at which a process forgets them. */
 const MAX_RESULTS = 20_000;
 
@@ -38,25 +41,27 @@ function textOf(value: unknown): string | null {
 function intercept<F extends PureFunction>(
   pure: F,
   resultOf: (digest: string, compute: () => unknown) => unknown,
+  identify: Identify = (...args) => args,
 ): F {
   return new Proxy(pure, {
     apply(target, self, args) {
       const compute = (): unknown => Reflect.apply(target, self, args);
-      const text = isCaching() ? textOf(args) : null;
+      const text = isCaching() ? textOf(identify(...args)) : null;
       return text === null ? compute() : resultOf(createHash('sha256').update(text).digest('hex'), compute);
     },
   });
 }
 
 /** Caches a function in this process. Its results must be bytes, which are copied, or immutable. */
-export function oncePerProcess<F extends PureFunction>(pure: F): F {
+export function oncePerProcess<F extends PureFunction>(pure: F, identify?: Identify): F {
   const results = new Map<string, unknown>();
-  return intercept(pure, (digest, compute) => {
+  const resultOf = (digest: string, compute: () => unknown): unknown => {
     if (results.size >= MAX_RESULTS) results.clear();
     if (!results.has(digest)) results.set(digest, compute());
     const result = results.get(digest);
     return result instanceof Uint8Array ? Uint8Array.from(result) : result;
-  });
+  };
+  return intercept(pure, resultOf, identify);
 }
 
 /** Waits while another process holds a claim. Banks that start together all need the same results at the same moment. */

@@ -8,6 +8,24 @@ const perProcess = (name: string): string => `${name} = testCache.oncePerProcess
 
 /** The statements that are appended to each module of src/crypto. */
 const APPENDED: Readonly<Record<string, readonly string[]>> = {
+  // Each bank creates a backend of its own, and all of them check the same certificates.
+  'bls/blst': [
+    'const createBackend = blstBls;',
+    'const cachedChecks = new WeakMap();',
+    'const keyBytes = (key) => (ProvenKey.is(key) ? key.bytes : null);',
+    'const identify = (keys, ...rest) => [Array.isArray(keys) ? keys.map(keyBytes) : keyBytes(keys), ...rest];',
+    'const checksOf = (bls) => ({',
+    '  verify: testCache.oncePerProcess(bls.verify, identify),',
+    '  fastAggregateVerify: testCache.oncePerProcess(bls.fastAggregateVerify, identify),',
+    '  aggregateVerify: testCache.oncePerProcess(bls.aggregateVerify, identify),',
+    '});',
+    'blstBls = (blst) => {',
+    '  const bls = createBackend(blst);',
+    '  if (!testCache.isCaching()) return bls;',
+    '  if (!cachedChecks.has(blst)) cachedChecks.set(blst, checksOf(bls));',
+    '  return { ...bls, ...cachedChecks.get(blst) };',
+    '};',
+  ],
   'bls/core': [
     perRun('coreSign'),
     perRun('coreVerify'),
@@ -30,7 +48,7 @@ const APPENDED: Readonly<Record<string, readonly string[]>> = {
     'deriveSecrets = (...args) => (testCache.isCaching() ? new BankSecrets(deriveOnce(...args)) : derive(...args));',
   ],
   'keys/public-key': [perRun('edwardsKeyFault')],
-  'oprf/ristretto-noble': [perProcess('decode')],
+  'oprf/ristretto-noble': [perProcess('nobleRistretto.isElement')],
 };
 
 /** Returns the code of a module of src/ or dist/ with its functions cached, or null if it has none to cache. */
