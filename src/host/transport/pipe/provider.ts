@@ -49,6 +49,8 @@ interface OpenConnection {
   readonly connection: PipeConnection;
   /** The bytes that it may still receive. */
   allowance: number;
+  /** Starts TLS on an incoming connection. It is set until the first bytes arrive, so idle callers cost no TLS context. */
+  startTls?: (() => void) | undefined;
 }
 
 /** Returns the key of a connection. It includes this end's role, so a reflected packet matches nothing. */
@@ -165,8 +167,12 @@ export class PipeProvider implements ConnectionProvider {
     const open = this.#connections.get(key) ?? (fromDialer && piece.next === 0 && this.#acceptConnection(id));
     if (!open || open.connection.destroyed) return;
     open.allowance -= size;
-    if (open.allowance < 0) open.connection.destroy();
-    else open.connection.receive(piece);
+    if (open.allowance < 0) {
+      open.connection.destroy();
+      return;
+    }
+    if (piece.payload.length > 0) open.startTls?.();
+    open.connection.receive(piece);
   }
 
   /** Returns the nonce followed by the cookie: the index of the peer, and a MAC of both. */
@@ -175,7 +181,7 @@ export class PipeProvider implements ConnectionProvider {
     return Buffer.concat([claim, createHmac('sha256', this.#cookieSecret).update(claim).digest()], ID_BYTES);
   }
 
-  /** Starts the server's side of a handshake. Returns null if the id does not carry this end's cookie. */
+  /** Opens the server's side of a connection. Returns null if the id does not carry this end's cookie. */
   #acceptConnection(id: Uint8Array): OpenConnection | null {
     const peer = (id[NONCE_BYTES]! << 8) | id[NONCE_BYTES + 1]!;
     if (!timingSafeEqual(id, this.#idFor(nonceOf(id), peer))) return null;
@@ -193,10 +199,13 @@ export class PipeProvider implements ConnectionProvider {
           return stream.write(bytes);
         },
       });
-    // A server does not tell which stream a socket wraps, so each connection has a server of its own.
-    const server = this.#tls.createServer(() => ({ secured }));
-    server.on('tlsClientError', () => connection.destroy());
-    if (!connection.destroyed) server.emit('connection', connection);
+    open.startTls = () => {
+      open.startTls = undefined;
+      // A server does not tell which stream a socket wraps, so each connection has a server of its own.
+      const server = this.#tls.createServer(() => ({ secured }));
+      server.on('tlsClientError', () => connection.destroy());
+      server.emit('connection', connection);
+    };
     return open;
   }
 
