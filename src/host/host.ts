@@ -72,6 +72,8 @@ export class Host<Input, Step extends HostedStep> {
   readonly #inbox: Inbox<Input | TimerInput>;
   /** The pending calls of {@link Host.call}, by their input. */
   readonly #callers = new Map<Input | TimerInput, { resolve(): void; reject(reason: unknown): void }>();
+  /** The ids of the expired timers whose inputs wait in the inbox, by those inputs. */
+  readonly #expired = new Map<Input | TimerInput, string>();
   readonly #onIdle: (() => void)[] = [];
   /** The progress of the current batch. `committing` lasts from its first step to its last send and timer. */
   #phase: 'none' | 'committing' | 'reporting' = 'none';
@@ -133,7 +135,25 @@ export class Host<Input, Step extends HostedStep> {
 
   /** Queues an input after a delay, in place of the pending timer with this id. A null delay only cancels that. */
   setTimer(id: string, after: number | null, input: Input | TimerInput = { type: 'timer', id }): void {
-    if (!this.#stopped) this.environment.timers.set(id, after, () => this.add(input));
+    if (this.#stopped) return;
+    this.#withdrawExpiry(id);
+    this.environment.timers.set(id, after, () => {
+      this.#expired.set(input, id);
+      this.add(input);
+    });
+  }
+
+  /**
+   * Drops the waiting input of a timer that is replaced or cancelled. A timer can expire during the write of the step
+   * that restarts it. A bank would take that for the timeout of its new view, and could abandon every view at once.
+   */
+  #withdrawExpiry(id: string): void {
+    for (const [input, expiredId] of this.#expired) {
+      if (expiredId !== id) continue;
+      this.#expired.delete(input);
+      this.#inbox.remove(input);
+      this.#schedule();
+    }
   }
 
   /** Lets slow work run beside the steps. Its result, unless null, becomes an input. Its failure stops the host. */
@@ -157,6 +177,7 @@ export class Host<Input, Step extends HostedStep> {
     if (this.#phase === 'committing' || this.#inbox.isEmpty) return;
     this.#phase = 'committing';
     const inputs = this.#inbox.take();
+    for (const input of inputs) this.#expired.delete(input);
     let steps: readonly Step[];
     try {
       steps = this.machine.step(inputs);

@@ -73,6 +73,12 @@ export class Inbox<Input> {
     this.#local.push(input);
   }
 
+  /** Removes a local input, if it still waits. */
+  remove(input: Input): void {
+    const index = this.#local.indexOf(input);
+    if (index >= 0) this.#local.splice(index, 1);
+  }
+
   /**
    * Creates a queue for each of `size` peers. The links under each manifest need their own, because one index
    * may name a Byzantine bank under one manifest and an honest bank under the next.

@@ -117,6 +117,21 @@ describe('a host', () => {
     expect([environment.take(), reported, failures]).toEqual([NOTHING, [], []]);
   });
 
+  it('drops the expiry of a timer that the step being written restarts, and keeps other expiries', async () => {
+    const { host, environment, reported, write, call } = writing();
+    for (const id of ['first', 'other']) {
+      host.setTimer(id, 5);
+      environment.expire(id);
+    }
+    write.resolve();
+    await call;
+    environment.run();
+    expect(reported).toEqual(['first', 'second', 'other', 'from 2']);
+    environment.expire('first');
+    environment.run();
+    expect(reported.at(-1)).toBe('first');
+  });
+
   it('leaves no timer running after a stop', () => {
     let running = 0;
     const after = () => {
