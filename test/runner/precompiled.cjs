@@ -6,7 +6,10 @@ const { Script } = require('node:vm');
 
 function scriptOf(filename, cachedData) {
   const source = readFileSync(filename, 'utf8');
-  return new Script(`(module, require, importModule, program) => {'use strict';${source}\n}`, { filename, cachedData });
+  return new Script(`(module, require, importModule, program) => {'use strict';${source}\n}`, {
+    filename,
+    cachedData,
+  });
 }
 
 function compile(bundle, flags) {
@@ -21,7 +24,8 @@ function compile(bundle, flags) {
 exports.run = (bundle, flags, program) => {
   if (require('node:worker_threads').isMainThread) {
     // Node.js can use the bytecode of its own modules only until the settings change.
-    for (const name of ['crypto', 'tls', 'http', 'http2', 'zlib', 'child_process', 'os']) require(`node:${name}`);
+    for (const name of ['crypto', 'tls', 'http', 'http2', 'zlib', 'child_process', 'os'])
+      require(`node:${name}`);
     setFlagsFromString(flags);
   }
   const script = scriptOf(bundle, readFileSync(`${bundle}.bytecode`));
