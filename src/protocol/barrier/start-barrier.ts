@@ -61,7 +61,7 @@ export class StartBarrier {
   private neededUntil = Number.NEGATIVE_INFINITY;
 
   /** @throws an encoding error if `saved` is damaged */
-  constructor(private readonly options: BarrierOptions) {
+  constructor(private options: BarrierOptions) {
     this.board = new StatusBoard(options.thresholds);
     this.stalls = new StallDetector(options, this.board);
     this.saved = options.saved ? decode(barrierEntryCodec, options.saved) : null;
@@ -228,7 +228,7 @@ export class StartBarrier {
   }
 
   #onSealed(next: number, run: number, now: Instant): void {
-    const { epoch, begun } = this.gate;
+    const { epoch, begun, lastGo } = this.gate;
     if (this.handshake) this.outbox.output({ type: 'passed-over', epoch });
     // If an earlier run was sealed, the records that this bank read later are still owed an epoch.
     const since = next === epoch + 1 && begun?.run === run ? begun.readAt : null;
@@ -236,6 +236,8 @@ export class StartBarrier {
     if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
     if (run > 0) this.served = run;
     this.outbox.output({ type: 'served', run: this.served, since });
+    // A restored bank may pass an earlier epoch than its saved one. That epoch's records replace the stored ones.
+    if (lastGo > 0) this.options = { ...this.options, stored: undefined };
     this.stalls.clear();
     this.#enter(next);
   }
