@@ -200,11 +200,6 @@ export class Node {
     return this.core.mayAbandon;
   }
 
-  /** The number of bytes of incomplete last records that were dropped when the store was opened. */
-  get droppedBytes(): number {
-    return this.store.dropped.reduce((sum, { bytes }) => sum + bytes, 0);
-  }
-
   /** The evidence that this bank holds of other banks' faults. */
   get evidence(): readonly Evidence[] {
     return this.core.evidence;

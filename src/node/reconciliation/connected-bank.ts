@@ -61,7 +61,7 @@ export async function openConnectedBank(
     log,
     keepEpochs,
   };
-  await advancePastPublished(store, dependencies.results.progress.published, setup.suite);
+  await recoverStore(store, dependencies, setup.suite);
   const onOprf = (event: OprfEvent): void =>
     event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
   const oprf = manifest.oprf
@@ -88,11 +88,6 @@ export async function openConnectedBank(
     onOutput: (event) => session.onOutput(event),
     onFailure: dependencies.fail,
   }).finally(() => oprf?.share?.fill(0));
-  if (node.droppedBytes > 0)
-    dependencies.log.alert('warn', 'incomplete record dropped', {
-      bytes: node.droppedBytes,
-      reason: `this is expected after a power failure or a full disk; if ${store.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
-    });
   const { previous } = session.consortium;
   let forwarding: PeerTransport | undefined;
   try {
@@ -182,16 +177,26 @@ export async function logStateOf(
 }
 
 /**
- * Advances the write-ahead log past a sealed epoch whose results are written. `Node.close` normally does
- * this, but not in a process that was killed. The bank would then wait for that epoch's rows again, forever
- * if the other banks went down with it.
+ * Reports a torn write, and advances the write-ahead log past a sealed epoch whose results are written. `Node.close`
+ * normally does the latter, but not in a process that was killed. The bank would then wait for that epoch's rows
+ * again, forever if the other banks went down with it.
  */
-async function advancePastPublished(options: StoreOptions, published: number, suite: Suite): Promise<void> {
+async function recoverStore(
+  options: StoreOptions,
+  { log, results }: SessionDependencies,
+  suite: Suite,
+): Promise<void> {
   if (options.log === 'new' || options.log === 'lost') return;
   const { manifest } = options;
   const store = await BankStore.open(options);
   try {
-    const { chain } = store;
+    const { chain, dropped } = store;
+    const { published } = results.progress;
+    if (dropped.length > 0)
+      log.alert('warn', 'incomplete record dropped', {
+        bytes: dropped.reduce((sum, { bytes }) => sum + bytes, 0),
+        reason: `this is expected after a power failure or a full disk; if ${options.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
+      });
     const [sealed] = (chain.epoch < published && (await store.page(chain.epoch))) || [];
     if (sealed)
       await store.advance(
