@@ -99,7 +99,7 @@ export class RunningBank implements BankHandle {
     const { config, records, schema, rules, transport, password, pin, writeAheadLog: log } = options;
     const { setup, problems } = await inspectNode(
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
-      { log, transport, password, pin, records: records && { read: records, schema } },
+      { isStarting: true, log, transport, password, pin, records: records && { read: records, schema } },
       command.terminal,
     );
     if (!setup) throw bankError({ code: 'CONFIG_INVALID', problems }, problems.map(formatProblem).join('; '));

@@ -64,10 +64,11 @@ export async function inspectNode(
   const first = manifest
     ? await checked.check('manifest', () => genesisConfiguration(readManifestFile(manifest, suite)))
     : undefined;
-  const consortium =
+  const latest =
     first && successors
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
+  const consortium = latest && options.isStarting ? startingConfiguration(latest, checked) : latest;
   await checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   const keyring =
@@ -117,6 +118,21 @@ export async function inspectNode(
     };
   keyring?.erase();
   return { problems, setup: null };
+}
+
+/**
+ * Returns the configuration under which a node starts. The log of a consortium with a table closes only after the
+ * reconfiguration is signed, and may need the vote of a bank that it removes. That bank stops once the log is closed.
+ */
+function startingConfiguration(
+  latest: ConsortiumConfiguration,
+  { valid }: CheckedConfig,
+): ConsortiumConfiguration {
+  const { bank, replication } = valid;
+  const { manifest, previous } = latest;
+  if (!bank || !previous || !replication?.machine || !manifest.hasTable) return latest;
+  const isRemoved = manifest.indexOf(bank) < 0 && previous.manifest.indexOf(bank) >= 0;
+  return isRemoved ? previous : latest;
 }
 
 async function checkLog(

@@ -15,6 +15,8 @@ export interface InspectOptions {
    * upcoming manifests.
    */
   readonly thorough?: boolean;
+  /** Whether the node is about to run. A removed bank may then have to finish its work under the previous manifest. */
+  readonly isStarting?: boolean;
   /** The state of the write-ahead log as given by `--log`. Without it, a log must exist. */
   readonly log?: LogState | undefined;
   /** Whether to accept a configuration that leaves the records or the transport to a program. */

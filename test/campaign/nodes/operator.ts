@@ -20,6 +20,8 @@ export class Operator {
   readonly #generations = new Map<string, number>();
   /** The banks that have logged that their feed is late. */
   readonly #lateFeeds = new Set<string>();
+  /** The removed banks that have logged that they have left. */
+  readonly #departed = new Set<string>();
   #healAt = 0;
 
   constructor(
@@ -60,7 +62,9 @@ export class Operator {
         if (member) node.copyReconfigurations(member);
       }
       const inForce = generations.findLast(({ epoch }) => epoch === 0 || holds(node, epoch))!;
-      if (inForce.keyNames.has(node.name)) void this.#start(node);
+      // A removed bank runs until it has left, because the log may need it to close.
+      const isLeaving = this.scenario.replicates && node.handle && !this.#departed.has(node.name);
+      if (inForce.keyNames.has(node.name) || isLeaving) void this.#start(node);
     }
   }
 
@@ -70,6 +74,7 @@ export class Operator {
       const ids = this.cluster.generations.map(({ manifest }) => toHex(manifest.consortiumId));
       this.#generations.set(bank, ids.indexOf(fields.consortiumId as string));
     }
+    if (event === 'manifest changed' && !fields.member) this.#departed.add(bank);
     if (event === 'rejected by peers') this.#onRejected(bank);
     if (event === 'feed problem' && fields.code === 'FEED_LATE') this.#lateFeeds.add(bank);
     if (event === 'epoch sealed' && !(fields.inputs as string[]).includes(bank)) this.#onLeftOut(bank);
