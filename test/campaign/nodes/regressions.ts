@@ -1,6 +1,7 @@
 /** The seeds with which the campaign has found a fault. The mutation tests use them too. */
 
 import { attackTitled, once } from '../../mutation/attacks/attack.js';
+import type { Verdict } from '../campaign.js';
 import { loadCryptography } from './cryptography.js';
 import { runNodes } from './run.js';
 import { drawNodeScenario } from './scenario.js';
@@ -17,12 +18,15 @@ export const REGRESSIONS: Readonly<Record<string, number>> = {
   'a bank that has missed two manifests says so, and follows once it is given the files': 1531,
   'a power failure while a lost log is replaced does not return a bank to the previous manifest': 2485,
   'a log that fails to switch on a full disk releases the links of the successor': 3291,
+  'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': 201928,
+  'a removed bank restarts to help close the log': 202067,
 };
 
-/** Runs a seed, and rejects with its first violation. */
-export async function runSeed(seed: number): Promise<void> {
-  const { violations } = await runNodes(drawNodeScenario(seed), await cryptography());
+/** Runs a seed, and returns the situations that occurred. Rejects with the first violation. */
+export async function runSeed(seed: number): Promise<Verdict['coverage']> {
+  const { violations, coverage } = await runNodes(drawNodeScenario(seed), await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
+  return coverage;
 }
 
-export const attack = (title: string): Promise<void> => runSeed(attackTitled(REGRESSIONS, title));
+export const attack = (title: string): Promise<unknown> => runSeed(attackTitled(REGRESSIONS, title));
