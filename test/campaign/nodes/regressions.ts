@@ -3,23 +3,26 @@
 import { attackTitled, once } from '../../mutation/attacks/attack.js';
 import type { Verdict } from '../campaign.js';
 import { loadCryptography } from './cryptography.js';
+import { interruptRecovery } from './interrupted-recovery.js';
 import { runNodes } from './run.js';
 import { drawNodeScenario } from './scenario.js';
 
 const cryptography = once(loadCryptography);
 
-/** The seeds, by the property that each has violated. */
-export const REGRESSIONS: Readonly<Record<string, number>> = {
-  'the results folder survives a power failure': 39,
-  'the files of a result survive a power failure': 31,
-  'the banks go on after the only one with the seal has crashed before sending it': 196,
-  'a bank starts after a power failure has left its old share half erased': 1111,
-  'a late bank does not wait for signatures from banks that have left the manifest': 1285,
-  'a bank that has missed two manifests says so, and follows once it is given the files': 1531,
-  'a power failure while a lost log is replaced does not return a bank to the previous manifest': 2485,
-  'a log that fails to switch on a full disk releases the links of the successor': 3291,
-  'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': 201928,
-  'a removed bank restarts to help close the log': 202067,
+/** The runs, by the property that each has violated. */
+export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
+  'the results folder survives a power failure': () => runSeed(39),
+  'the files of a result survive a power failure': () => runSeed(31),
+  'the banks go on after the only one with the seal has crashed before sending it': () => runSeed(196),
+  'a bank starts after a power failure has left its old share half erased': () => runSeed(1111),
+  'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285),
+  'a bank that has missed two manifests says so, and follows once it is given the files': () => runSeed(1531),
+  'a power failure while a lost log is replaced does not return a bank to the previous manifest': async () =>
+    interruptRecovery(await cryptography()),
+  'a log that fails to switch on a full disk releases the links of the successor': () => runSeed(3291),
+  'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': () =>
+    runSeed(201928),
+  'a removed bank restarts to help close the log': () => runSeed(202067),
 };
 
 /** Runs a seed, and returns the situations that occurred. Rejects with the first violation. */
@@ -29,4 +32,4 @@ export async function runSeed(seed: number): Promise<Verdict['coverage']> {
   return coverage;
 }
 
-export const attack = (title: string): Promise<unknown> => runSeed(attackTitled(REGRESSIONS, title));
+export const attack = (title: string): Promise<unknown> => attackTitled(REGRESSIONS, title)();

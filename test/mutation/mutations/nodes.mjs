@@ -57,7 +57,7 @@ export const nodes = [
     ],
     campaign: 'nodes',
     attack: 'a power failure while a lost log',
-    alarm: /LOG_MISSING/,
+    alarm: /from-1.log: there is no log/,
   },
   {
     name: 'switch-answered-before-write',
