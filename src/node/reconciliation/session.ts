@@ -205,13 +205,10 @@ export class Session {
     if (!this.#proposesEmptyStart) return false;
     const { board } = this.barrier;
     const { manifest } = this.consortium;
-    const self = manifest.indexOf(this.dependencies.config.bank);
-    const { consortiumId } = this.proposal!.manifest;
-    const consenting = board
-      .banksWith(this.epoch, ({ consent }) => consent !== null && equalBytes(consent.successor, consortiumId))
-      .filter((bank) => bank !== self);
-    const isSigned = consenting.some((bank) => board.statuses.get(bank)!.consent!.signature);
-    const remaining = board.present.filter((bank) => !consenting.includes(bank));
+    const consents = board.consentsTo(this.epoch, this.proposal!.manifest.consortiumId);
+    consents.delete(manifest.indexOf(this.dependencies.config.bank));
+    const isSigned = board.present.some((bank) => consents.get(bank)?.signature);
+    const remaining = board.present.filter((bank) => !consents.has(bank));
     return isSigned && remaining.length < manifest.quorum;
   }
 

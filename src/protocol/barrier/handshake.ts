@@ -73,7 +73,7 @@ export class ReconfigurationHandshake {
   advance(board: StatusBoard, outbox: Outbox<BarrierOutput>, now: number): void {
     const { epoch, successor, options } = this;
     const { quorum } = options.thresholds;
-    const consents = this.#matchingConsents(board);
+    const consents = board.consentsTo(epoch, successor);
     for (const [bank, { signature }] of consents) if (signature) this.#collect(bank, signature);
     // A bank also signs once it has the signatures of a quorum, because others may lack a Byzantine bank's.
     const consenting = board.present.filter((bank) => consents.has(bank));
@@ -91,15 +91,6 @@ export class ReconfigurationHandshake {
       const signatures = [...this.signatures].map(([bank, signature]) => ({ bank, signature }));
       outbox.output({ type: 'assemble', epoch, successor, signatures });
     }
-  }
-
-  /** Returns the consents to the same manifest from the same epoch, by bank. */
-  #matchingConsents({ statuses }: StatusBoard): Map<number, ReconfigurationConsent> {
-    const consents = new Map<number, ReconfigurationConsent>();
-    for (const [bank, { epoch, consent }] of statuses)
-      if (consent && epoch === this.epoch && equalBytes(consent.successor, this.successor))
-        consents.set(bank, consent);
-    return consents;
   }
 
   #collect(bank: number, signature: Uint8Array): void {

@@ -1,5 +1,6 @@
 /** The one message of the start barrier and the reconfiguration handshake, and the thresholds over it. */
 
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
   decode,
@@ -125,6 +126,15 @@ export class StatusBoard {
       const status = this.statuses.get(bank);
       return status?.epoch === epoch && holds(status);
     });
+  }
+
+  /** Returns the consents to one manifest from one epoch, by bank. Those of absent banks are included. */
+  consentsTo(firstEpoch: number, successor: Uint8Array): Map<number, ReconfigurationConsent> {
+    const consents = new Map<number, ReconfigurationConsent>();
+    for (const [bank, { epoch, consent }] of this.statuses)
+      if (consent && epoch === firstEpoch && equalBytes(consent.successor, successor))
+        consents.set(bank, consent);
+    return consents;
   }
 
   /** Counts the present banks whose status satisfies a condition, and those that are past the epoch. */
