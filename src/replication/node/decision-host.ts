@@ -233,7 +233,6 @@ export class DecisionHost {
   readonly #handover: Handover;
   /** The number of each peer's requests that were answered in this interval. */
   readonly #answers = new Map<number, number>();
-  readonly #isLost: boolean;
   #isResendDue = false;
   #rotations = 0;
   #closing: Promise<void> | null = null;
@@ -248,13 +247,12 @@ export class DecisionHost {
     const sign = (statement: Uint8Array) => secrets.sign(hash('decision', statement), suite.identity);
     const predecessors = (options.predecessors ?? []).map((each) => committeeOf(each, suite.identity));
     const logged = records.map((each) => decode(recordCodec, each));
-    this.#isLost = logged.some(({ type }) => type === 'lost');
     this.#voter = {
       ...committeeOf(manifest, suite.identity),
       predecessors,
       bank: index,
       sign,
-      hasLostLog: this.#isLost,
+      hasLostLog: logged.some(({ type }) => type === 'lost'),
       awaitsHandover: (id, rank) => this.#awaitsHandover(id, rank),
     };
     this.#handover = new Handover(this.#voter);
@@ -324,7 +322,7 @@ export class DecisionHost {
 
   /** Whether the log replaces one that was lost. */
   get isLost(): boolean {
-    return this.#isLost;
+    return this.#voter.hasLostLog === true;
   }
 
   /** Resends votes soon, because a peer may have missed them. Calls before then have no further effect. */
@@ -361,7 +359,7 @@ export class DecisionHost {
     const isFirstVote = !known?.decision.result.certificate && !known?.decision.result.attempt;
     if (isFirstVote && bound.some((other) => other !== known))
       throw hostError({ code: 'DECISION_ID_USED', id }, `"${id}" is already the id of another question`);
-    if (isFirstVote && this.#isLost && vote.neverVoted !== true)
+    if (isFirstVote && this.isLost && vote.neverVoted !== true)
       throw hostError(
         { code: 'DECISION_VOTES_LOST', id },
         `this bank has lost the log of its votes, and a second vote could prove it faulty; if it has never voted on "${id}", vote with neverVoted`,

@@ -1,5 +1,20 @@
 // @ts-check
 
+/** A Byzantine bank hoards a certificate, and the consortium then grows until its quorums need not overlap. */
+const GROWTH = /** @type {const} */ ({
+  banks: 4,
+  rounds: 3,
+  adversaries: ['hoard'],
+  attempts: 1,
+  crash: 0,
+  drop: 0,
+  late: 0,
+  split: 1,
+  change: 'grow',
+  theft: false,
+  attack: 'two-faced',
+});
+
 /**
  * Faults in signed decisions.
  *
@@ -441,8 +456,8 @@ export const decisions = [
     edits: [
       {
         file: 'replication/node/decision-host.ts',
-        find: 'isFirstVote && this.#isLost',
-        replace: '!known && this.#isLost',
+        find: 'isFirstVote && this.isLost',
+        replace: '!known && this.isLost',
       },
     ],
     campaign: 'decision-host',
@@ -457,19 +472,7 @@ export const decisions = [
       { file: 'replication/core/decisions/handover.ts', find: 'this.#overlaps(committee)', replace: 'true' },
     ],
     campaign: 'decisions',
-    settings: {
-      banks: 4,
-      rounds: 3,
-      adversaries: ['hoard'],
-      attempts: 1,
-      crash: 0,
-      drop: 0,
-      late: 0,
-      split: 1,
-      change: 'grow',
-      theft: false,
-      attack: 'two-faced',
-    },
+    settings: GROWTH,
     alarm: /^agreement:/,
   },
   {
@@ -484,19 +487,7 @@ export const decisions = [
       },
     ],
     campaign: 'decisions',
-    settings: {
-      banks: 4,
-      rounds: 3,
-      adversaries: ['hoard'],
-      attempts: 1,
-      crash: 0,
-      drop: 0,
-      late: 0,
-      split: 1,
-      change: 'grow',
-      theft: false,
-      attack: 'two-faced',
-    },
+    settings: GROWTH,
     alarm: /^agreement:/,
   },
   {
