@@ -7,6 +7,7 @@ import {
 } from '../consortium/consensus/certificate.js';
 import { Consensus } from '../consortium/consensus/consensus.js';
 import type { ConsensusApplication } from '../consortium/consensus/host.js';
+import { VIEW_TIMERS } from '../consortium/consensus/pacemaker.js';
 import type { Safety } from '../consortium/consensus/safety.js';
 import { type ChainState, leaderOf } from '../consortium/manifest/chain.js';
 import { invariant } from '../consortium/signing/invariant.js';
@@ -75,6 +76,11 @@ export class Epoch implements ConsensusApplication {
   /** This bank's commitment for the active run, which is signed on first use. */
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
+  /**
+   * The first view that may be paused. View 0 may not, because a bank learns of a decision that it has missed by
+   * resending its last timeout, so it needs one.
+   */
+  #firstPausableView = 1;
 
   constructor(
     private readonly context: EpochContext,
@@ -206,6 +212,11 @@ export class Epoch implements ConsensusApplication {
    * the view, a schedule with a shorter period than a view would keep the epoch from ever finishing.
    */
   moveTo(records: OwnData): void {
+    if (this.#isPaused) {
+      // A view is resumed only once. Otherwise runs that are shorter than its timeouts would keep it from ending.
+      this.#firstPausableView = this.view + 1;
+      this.#consensus.startViewTimers();
+    }
     this.runs.queue(records);
     if (this.#state.stage !== 'closing' && !this.#current?.usesRecords) {
       this.runs.advance();
@@ -305,8 +316,9 @@ export class Epoch implements ConsensusApplication {
   /** Handles an expired timer of this epoch. */
   onTimer(id: string): void {
     if (this.finished) return;
-    if (this.#consensus.onTimer(id)) return;
-    if (id === WANT_TIMER) this.#copies.onTimer();
+    if (VIEW_TIMERS.includes(id) && this.#isPaused) this.#consensus.startViewTimers();
+    else if (this.#consensus.onTimer(id)) return;
+    else if (id === WANT_TIMER) this.#copies.onTimer();
     else if (!this.#current?.onTimer(id)) this.#finalizer.onTimer(id);
   }
 
@@ -459,6 +471,16 @@ export class Epoch implements ConsensusApplication {
   /** The current view, for events that may occur in any phase; null before and after consensus. */
   get #current(): View | null {
     return this.#state.stage === 'agreeing' ? this.#state.view : null;
+  }
+
+  /**
+   * Whether the current view waits for a later run, because this bank has neither records for it nor a prepared
+   * value to finish. Such a view would fail however fast the network is, so it must not double the timeouts. The
+   * bank still leaves it together with f + 1 others.
+   */
+  get #isPaused(): boolean {
+    const lacksRecords = this.#current?.usesRecords === false && this.context.isWithdrawn();
+    return lacksRecords && !this.safety.lock && this.view >= this.#firstPausableView;
   }
 
   /** Leader only: reproposes the prepared value of an earlier view once its draft is stored. */

@@ -71,6 +71,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #provingTime = 0;
   /** Whether the overall time limit of the current view has already been extended by `#provingTime`. */
   #limitPostponed = false;
+  /** Whether the new-view message of the current view has arrived. */
+  #isLeaderAlive = false;
   readonly #voting: VoteRouter<V, A>;
   readonly #timeouts: TimeoutCollector;
 
@@ -154,7 +156,21 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
 
   /** Called when the application has verified the new-view message of the current view. */
   onLeaderAlive(): void {
+    this.#isLeaderAlive = true;
     this.deps.timers.timer(NEW_VIEW_TIMER, null);
+  }
+
+  /**
+   * Gives the current view its full time from now. The application may call it again while it has nothing to
+   * propose or vote for. That is always safe, but the view ends only after the last call.
+   */
+  startViewTimers(): void {
+    const { manifest, timers } = this.deps;
+    const pace = paceOf(manifest);
+    const view = this.#view;
+    if (!this.#isLeaderAlive) timers.timer(NEW_VIEW_TIMER, newViewTimeout(pace, view));
+    timers.timer(LIMIT_TIMER, viewLimit(pace, view));
+    timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
   }
 
   /**
@@ -309,10 +325,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     this.#waiting = null;
     this.#provingTime = 0;
     this.#limitPostponed = false;
-    const pace = paceOf(this.deps.manifest);
-    this.deps.timers.timer(NEW_VIEW_TIMER, newViewTimeout(pace, view));
-    this.deps.timers.timer(LIMIT_TIMER, viewLimit(pace, view));
-    this.deps.timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
+    this.#isLeaderAlive = false;
+    this.startViewTimers();
     if (justification) this.deps.safety.enter(justification);
     if (justification?.certificate) this.#learn(justification.certificate);
     // A bank that enters on a timeout certificate from another bank must still send its own timeout for the
