@@ -90,6 +90,11 @@ class RunNet extends Net {
     return effects;
   }
 
+  /** Returns the view that a bank has entered last. */
+  viewOf(bank: number): number {
+    return this.output(bank, 'view').at(-1)!.view;
+  }
+
   /** Returns the messages of one type that a bank has sent. */
   sentBy<T extends Message['type']>(bank: number, type: T): MessageOf<T>[] {
     return this.packets(type).flatMap(({ from, message }) =>
@@ -153,6 +158,8 @@ export async function runAttacks(): Promise<Attacks> {
     )
       .move(1, inputs)
       .run(8 * DELTA);
+  /** Returns a network whose banks withdraw their records before the first leader's message arrives. */
+  const withoutRecords = (): RunNet => new RunNet(fixture).move(1).withdraw(1);
   /** In run 1 the leader differs from everybody on so many keys that it must ask for further symbols. */
   const farLeader: Exports = (bank, run) => {
     const shifted = bank === leader && run === 1 ? Array.from({ length: 200 }, (_, i) => [i, -i]) : [];
@@ -198,6 +205,50 @@ export async function runAttacks(): Promise<Attacks> {
         ...net.move(2).expectSeal(2),
         ...violation(net.now > movedAt + 3 * DELTA, 'termination: the later run waits for a later view'),
       ];
+    },
+
+    'all banks are without records for a long time'() {
+      const net = withoutRecords().run(LONG);
+      return [
+        ...violation(net.viewOf(first) > 1, 'termination: the timeouts double while no view can succeed'),
+        ...net.move(2).expectSeal(2),
+      ];
+    },
+
+    'the records return just before a paused view would time out'() {
+      const next = new Net(fixture).leader(1);
+      // The timer for the new-view message is set again every 3Δ, and the leader is 2Δ late.
+      const endsView = [0, 1, 2].some((delay) => {
+        const late = withoutRecords().run((50 + delay) * DELTA);
+        late.move(2, others(fixture, next)).run(2 * DELTA);
+        return late.move(2, [next]).expectSeal(2).length > 0 || late.viewOf(first) > 1;
+      });
+      return violation(endsView, 'termination: a resumed view lacks its full time');
+    },
+
+    'short runs follow each other under a leader without records'() {
+      const net = withoutRecords().run(LONG);
+      const banks = others(fixture, net.leader(1));
+      for (let run = 2; run < 8; run++) net.move(run, banks).run(DELTA).withdraw(run, banks);
+      return violation(net.viewOf(banks[0]!) < 2, 'termination: the view never ends');
+    },
+
+    'a bank without records misses a whole epoch'() {
+      const net = new RunNet(
+        fixture,
+        losing(({ from, to }, now) => from !== to && [from, to].includes(first) && now < 100 * DELTA),
+      );
+      return net.move(1).withdraw(1, [first]).expectSeal(1);
+    },
+
+    'a value is locked, and banks without records lose its first reproposal'() {
+      const isLost = ({ message }: Packet, now: number): boolean =>
+        (isCommitVote(message) && now < 8 * DELTA) || (message.type === 'new-view' && message.view === 1);
+      return new RunNet(fixture, losing(isLost))
+        .move(1)
+        .run(8 * DELTA)
+        .withdraw(1)
+        .expectSeal(1);
     },
 
     'a bank withdraws its records before it has committed to them'() {

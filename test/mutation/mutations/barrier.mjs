@@ -2,6 +2,7 @@
 
 const BARRIER = 'protocol/barrier/start-barrier.ts';
 const BOARD = 'protocol/barrier/status.ts';
+const EPOCH = 'protocol/epoch.ts';
 const GATE = 'protocol/barrier/epoch-gate.ts';
 const HANDSHAKE = 'protocol/barrier/handshake.ts';
 const VIEW = 'protocol/proposal/view.ts';
@@ -633,6 +634,57 @@ export const barrier = [
     ],
     campaign: 'runs',
     attack: 'a value is locked, and all banks withdraw',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'view-never-paused',
+    fault: 'lets views time out while it has no records',
+    guarantee: 'recovery takes many times as long as an outage',
+    edits: [{ file: EPOCH, find: 'VIEW_TIMERS.includes(id) && this.#isPaused', replace: 'false' }],
+    campaign: 'runs',
+    attack: 'all banks are without records',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'resumed-view-cut-short',
+    fault: 'resumes a paused view with its old timers',
+    guarantee: 'an honest leader loses its view',
+    edits: [
+      {
+        file: EPOCH,
+        find: 'this.view + 1;\n      this.#consensus.startViewTimers();',
+        replace: 'this.view + 1;',
+      },
+    ],
+    campaign: 'runs',
+    attack: 'the records return just before',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'view-resumed-repeatedly',
+    fault: 'restarts the timers of a view in every run',
+    guarantee: 'a silent leader keeps its view',
+    edits: [{ file: EPOCH, find: 'this.#firstPausableView = this.view + 1;', replace: '' }],
+    campaign: 'runs',
+    attack: 'short runs follow each other',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'first-view-paused',
+    fault: 'pauses view 0',
+    guarantee: 'a bank never learns of a seal',
+    edits: [{ file: EPOCH, find: '#firstPausableView = 1;', replace: '#firstPausableView = 0;' }],
+    campaign: 'runs',
+    attack: 'a bank without records misses',
+    alarm: /^termination:/,
+  },
+  {
+    name: 'locked-view-paused',
+    fault: 'pauses a view although it holds a lock',
+    guarantee: 'a locked value is never finished',
+    edits: [{ file: EPOCH, find: 'lacksRecords && !this.safety.lock', replace: 'lacksRecords' }],
+    campaign: 'runs',
+    attack: 'a value is locked, and banks without',
     alarm: /^termination:/,
   },
   {
