@@ -183,7 +183,8 @@ export class EpochGate {
       // An agreed epoch needs a later run only to bring back a bank that has restarted.
       if (this.isAgreed && board.banksWith(epoch, ({ wish }) => wish > begun.run).length === 0) return true;
       isOverdue = this.#hasTimedOut(begun, now);
-      if (!isOverdue) return !this.isWithdrawn && !isTooOld(begun, now);
+      if (!isOverdue)
+        return !this.isWithdrawn && !isTooOld(begun, now) && !this.#isAbandoned(this.startedAt, now);
     } else {
       const isPreparing = (status: BarrierStatus): boolean =>
         status.run === run && ['waiting', 'evaluating', 'ready', 'go'].includes(status.stage);
@@ -198,6 +199,17 @@ export class EpochGate {
     const current = Math.max(run, begun?.run ?? 0);
     if (isOverdue && current > this.overdue.run) this.overdue = { run: current, isPending: true };
     return !isOverdue;
+  }
+
+  /**
+   * Returns whether a bank has withdrawn from the run, and the others have had time since `since` to finish without
+   * it. It cannot return to the run, and they may need it for a quorum. The backoff does not apply, because it
+   * differs between banks.
+   */
+  #isAbandoned(since: Instant | null, now: Instant): boolean {
+    const hasWithdrawn = ({ stage, run }: BarrierStatus): boolean => stage === 'withdrawn' && run >= this.run;
+    if (since === null || timeSince(since, now) <= runTimeout(this.options)) return false;
+    return this.board.banksWith(this.epoch, hasWithdrawn).length > 0;
   }
 
   #hasTimedOut({ beganAt }: BegunRun, now: Instant): boolean {
@@ -243,11 +255,7 @@ export class EpochGate {
       .map((wish) => (wish <= now.wall + MAX_SKEW_MS ? wish : requestedRun(now.wall)));
     this.ownWish = Math.max(due, isRequested ? requestedRun(now.wall) : 0, ...followed);
     if (this.isRounding) this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
-    // A bank that has withdrawn from the run cannot return to it, and the others may need it for a quorum.
-    const isAbandoned =
-      this.selectedAt !== null &&
-      timeSince(this.selectedAt, now) > runTimeout(options) &&
-      board.banksWith(epoch, (status) => status.stage === 'withdrawn' && status.run >= run).length > 0;
+    const isAbandoned = this.#isAbandoned(this.selectedAt, now);
     if (run > 0 && (run === this.begun?.run || isAbandoned)) this.firmWish = Math.max(this.firmWish, run + 1);
   }
 

@@ -381,6 +381,23 @@ const BARRIER: Attacks = {
     );
   },
 
+  'a bank with a shorter time limit withdraws from a retry'() {
+    const retry = NOON + 1;
+    const beganAt = NOON + 61 * DELTA;
+    const bank = begun()
+      .at(beganAt)
+      .tick()
+      .hear([go(retry), go(retry), go(retry)]);
+    bank.hear([go(retry), go(retry), statusOf({ run: retry, wish: retry + 1, stage: 'withdrawn' })]);
+    const early = bank.at(beganAt + 59 * DELTA).tick().status;
+    const late = bank.at(beganAt + 61 * DELTA).tick().status;
+    return [
+      ...violation(late.stage !== 'go' && late.run === retry, 'setup: the time limit has not doubled'),
+      ...violation(early.wish > retry, 'termination: one bank ends a run before its time'),
+      ...violation(late.wish <= retry, 'termination: the bank holds a run that may lack a quorum'),
+    ];
+  },
+
   'a bank restarts after it has begun'() {
     const bank = begun()
       .restart()
