@@ -36,7 +36,7 @@ const contents: ReportPage = {
   report: sampleReport({
     perBank: [...sampleReport().perBank.slice(1), sampleBank(HOSTILE)],
     statistics: {
-      mode: 'aggregate',
+      mode: 'on',
       banks: ['a'],
       fields: ['10000.00', '-1234567.80', '2.50'].map((sum, i) => ({
         field: `f${i}`,

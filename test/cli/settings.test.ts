@@ -140,7 +140,7 @@ describe('creation never falls back to shared', () => {
       'with proofs but no choice of totals',
       { records: 9, proofs: 'required' },
       BANKS,
-      /add "statistics": "aggregate"/,
+      /add "statistics": "on"/,
     ],
   ])('node init stops %s, before it makes keys', async (_, settings, banks, reason) => {
     writeConsortium(settings, banks);
@@ -165,7 +165,7 @@ it('a successor of a shared manifest stays shared', async () => {
   const succeeds = ['--succeeds', 'x/manifest.json'];
   await concordat(folder.path, 'keygen', '--id', 'y', '--kdf-cost', '10', ...succeeds);
   expect(await manifest(...succeeds, 'y.pub.json')).toMatchObject({ code: 0 });
-  expect(proposal()).toMatchObject({ profile: 'shared', parameters: { statistics: 'aggregate' } });
+  expect(proposal()).toMatchObject({ profile: 'shared', parameters: { statistics: 'on' } });
 });
 
 it('a successor keeps the parameters of its predecessor, and opens no statistics that it kept closed', async () => {
@@ -186,7 +186,7 @@ describe('every parameter of a manifest', () => {
     name: 'Four',
     faults: 1,
     delta: 250,
-    statistics: 'aggregate',
+    statistics: 'on',
     maxDifferences: 999,
     disclosureRateLimit: 7,
     oprfBudget: 11,
@@ -205,7 +205,7 @@ describe('every parameter of a manifest', () => {
     faults: 1,
     parameters: {
       delta: 250,
-      statistics: 'aggregate',
+      statistics: 'on',
       maxDifferences: 999,
       disclosureRateLimit: 7,
     } satisfies ProtocolParameters,

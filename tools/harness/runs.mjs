@@ -26,7 +26,7 @@ const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
   disputed: 0,
   noise: 0,
   rateLimit: null,
-  statistics: 'aggregate',
+  statistics: 'on',
   byzantine: [],
 });
 const mean = (numbers) => numbers.reduce((a, b) => a + b, 0) / numbers.length;

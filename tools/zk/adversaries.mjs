@@ -94,7 +94,7 @@ if (values.drawn) {
     disputed: 0.3,
     noise: 0,
     rateLimit: null,
-    statistics: 'aggregate',
+    statistics: 'on',
   };
   for (const name of values.only?.split(',') ?? Object.keys(adversaries))
     for (const faults of [1, 2]) {

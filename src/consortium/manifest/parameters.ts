@@ -13,14 +13,14 @@ export const PROFILES = ['shared', 'private'] as const satisfies readonly Profil
 export type Profile = 'shared' | 'private';
 
 /** The values of {@link ProtocolParameters.statistics}. */
-export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const satisfies readonly StatisticsMode[];
+export const STATISTICS_MODES = ['none', 'on', 'open'] as const satisfies readonly StatisticsMode[];
 /**
  * A mode of column statistics: see {@link ProtocolParameters.statistics}.
  *
  * @category Manifests and seals
  * @stable
  */
-export type StatisticsMode = 'none' | 'aggregate' | 'open';
+export type StatisticsMode = 'none' | 'on' | 'open';
 
 /** The recipients of the votes for a view's last proposal: `all` banks, or only the `leader`. */
 export type VoteRoute = 'all' | 'leader';
@@ -42,7 +42,7 @@ export interface ProtocolParameters {
   readonly delta: number;
   /**
    * The handling of each bank's column statistics. They are not computed (`none`), or they are committed to
-   * and then opened in sum (`aggregate`) or bank by bank (`open`).
+   * and then opened in sum (`on`) or bank by bank (`open`).
    */
   readonly statistics: StatisticsMode;
   /**
@@ -77,7 +77,7 @@ const MAX_DIFFERENCES = 1 << 18;
  */
 export const DEFAULT_PARAMETERS: ProtocolParameters = {
   delta: 1000,
-  statistics: 'aggregate',
+  statistics: 'on',
   maxDifferences: 1 << 16,
   disclosureRateLimit: null,
 };

@@ -128,10 +128,10 @@ export const provenColumns = (schema: Schema): ColumnRules[] =>
  */
 export function proofsConflict(
   schema: Schema,
-  { statistics = 'aggregate' }: Partial<ProtocolParameters>,
+  { statistics = 'on' }: Partial<ProtocolParameters>,
 ): string | null {
   // Only a sum of shared statistics can leave out a dealer whose proof fails.
-  if (statistics !== 'aggregate') return `cannot be used with statistics ${statistics}, only with aggregate`;
+  if (statistics !== 'on') return `cannot be used with statistics ${statistics}, only with on`;
   const fields = statisticsFields(schema);
   if (fields.length === 0) return 'would have nothing to prove: no field outside the key is a number';
   const wide = fields.find(({ min = 0n, max = 0n }) => !isValue(min) || !isValue(max));

@@ -56,7 +56,7 @@ export interface ManifestProposalOptions extends Omit<ManifestProposal, 'schema'
    * `oprfLimitsFor`, unless `oprf` states them.
    */
   readonly records?: number | undefined;
-  /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `aggregate`. */
+  /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `on`. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
 

@@ -158,7 +158,7 @@ function expectProofSettings(
   // Under `private`, totals are opened only by an explicit choice.
   if (settings.statistics === undefined && parameters.statistics === 'none')
     usageError(
-      `${required} proves totals, and the private profile opens none unless you add ${spell('statistics', 'aggregate')}`,
+      `${required} proves totals, and the private profile opens none unless you add ${spell('statistics', 'on')}`,
     );
   const conflict = proofsConflict(schema, parameters);
   if (conflict) usageError(`${spell('proofs')} ${conflict}`);

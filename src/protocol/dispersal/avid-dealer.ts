@@ -116,7 +116,7 @@ export function dealSlices({
 
   const opens = mode === 'open' || ids.length > 0;
   const dealt = opens ? dealPayload(manifest, own, openings, context) : null;
-  const shared = mode === 'aggregate' ? shareStatistics(manifest, own, statistics, context) : null;
+  const shared = mode === 'on' ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
     ...position,
     ...inRun(runOf(commitment)),

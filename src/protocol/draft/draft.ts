@@ -398,7 +398,7 @@ export function agreedFrom(
  */
 export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly Holding[]): AgreedSlices {
   const dealers = holdings.map(({ dealer }) => dealer);
-  const sums = manifest.statistics === 'aggregate' && dealers.length >= minSummedDealers(manifest);
+  const sums = manifest.statistics === 'on' && dealers.length >= minSummedDealers(manifest);
   return { holdings, summed: sums ? dealers : [] };
 }
 
@@ -407,7 +407,7 @@ function summedOf(
   lists: ReadonlyMap<number, readonly Holding[]>,
   holdings: readonly Holding[],
 ): number[] {
-  if (manifest.statistics !== 'aggregate') return [];
+  if (manifest.statistics !== 'on') return [];
   const agreed = new Set(holdings.map(holdingKey));
   const held = [...lists].map(([bank, list]) => ({
     bank,

@@ -96,7 +96,7 @@ export interface ConsortiumOptions {
   readonly random: Random;
   /** The manifest's parameters. Omitted ones have their defaults. */
   readonly parameters?: Partial<ProtocolParameters>;
-  /** Requires proofs of statistics. `statistics` then defaults to `aggregate`. */
+  /** Requires proofs of statistics. `statistics` then defaults to `on`. */
   readonly proofs?: ProofTerms | undefined;
   /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
@@ -156,7 +156,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
     parameters: {
       ...DEFAULT_PARAMETERS,
       statistics: defaultStatistics(oprf ? 'private' : 'shared'),
-      ...(options.proofs && { statistics: 'aggregate' as const }),
+      ...(options.proofs && { statistics: 'on' as const }),
       ...options.parameters,
     },
     ...(options.proofs && { proofs: options.proofs }),

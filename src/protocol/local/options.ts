@@ -49,7 +49,7 @@ export interface ProofOptions {
 export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions {
   /** The number f of Byzantine banks to tolerate; ⌊(n − 1)/3⌋ by default. */
   readonly faults?: number;
-  /** Selects which column statistics are opened. The default is `aggregate`, but `none` under `private` without proofs. */
+  /** Selects which column statistics are opened. The default is `on`, but `none` under `private` without proofs. */
   readonly statistics?: StatisticsMode;
   /**
    * The most records of disputed or narrowly settled keys (at most 2f holders of the winner) that one bank
@@ -268,7 +268,7 @@ export async function setUpDryRun(
   const { schema, faults, seed, epochs } = given;
   const { profile = 'shared', disclosureRateLimit, onProgress } = options;
   // Proofs are about totals, so requiring proofs implies aggregate statistics.
-  const implied = options.proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
+  const implied = options.proofs === 'required' ? 'on' : defaultStatistics(profile);
   const statistics = choiceOption('statistics', options.statistics ?? implied, STATISTICS_MODES);
   const hasLimit = disclosureRateLimit !== undefined;
   if (hasLimit) integerOption('disclosureRateLimit', disclosureRateLimit, 0, MAX_UINT32);

@@ -31,7 +31,7 @@ export interface AcceptedSlices extends SlicesId {
   readonly dispersal: Dispersal | null;
   /**
    * The VSS commitments against which shares of the statistics are checked. Null unless the mode is
-   * `aggregate`.
+   * `on`.
    */
   readonly statistics: SharingCommitments | null;
   /**
@@ -48,7 +48,7 @@ export interface AcceptedSlices extends SlicesId {
  * `open`, statistics are opened.
  * - `dispersal-invalid`: the dispersal has the wrong shape, is too long for its claims, or has invalid key
  * commitments.
- * - `statistics-missing`, `statistics-needless`: statistics must be shared in mode `aggregate`, and only
+ * - `statistics-missing`, `statistics-needless`: statistics must be shared in mode `on`, and only
  * then.
  * - `statistics-invalid`: the VSS commitments are not those of a sharing of degree f.
  * - `other-statistics`: the shared values are not those that the dealer committed to.
@@ -90,8 +90,8 @@ export function acceptSlices(
   const mode = manifest.statistics;
   const opens = mode === 'open' || !equalBytes(header.claims, NO_CLAIMS);
   if (opens !== (header.dispersal !== null)) return opens ? 'dispersal-missing' : 'dispersal-needless';
-  if (header.statistics && mode !== 'aggregate') return 'statistics-needless';
-  if (!header.statistics && mode === 'aggregate') return 'statistics-missing';
+  if (header.statistics && mode !== 'on') return 'statistics-needless';
+  if (!header.statistics && mode === 'on') return 'statistics-missing';
 
   const { epoch, slot, dispersal } = header;
   const namedRows = manifest.proofs && header.statistics?.at(-1);

@@ -87,7 +87,7 @@ export interface SlicesHeader {
   readonly dispersal: DispersalHeader | null;
   /**
    * The f + 1 VSS commitments to the dealer's statistics, followed by its `namedRowsDigest` if proofs are
-   * required. Null unless the statistics mode is `aggregate`.
+   * required. Null unless the statistics mode is `on`.
    */
   readonly statistics: readonly Uint8Array[] | null;
 }

@@ -59,7 +59,7 @@ export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: numb
   return {
     read,
     own,
-    common: own.statistics('aggregate').values.map((all, i) => (all + ORDER - outsideCommon[i]!) % ORDER),
+    common: own.statistics('on').values.map((all, i) => (all + ORDER - outsideCommon[i]!) % ORDER),
     named: new Map(
       rows
         .filter(({ named }) => named)

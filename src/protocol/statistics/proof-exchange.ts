@@ -185,7 +185,7 @@ export class ProofExchange {
     }
     const subject = proofSubjectOf(manifest, read, self, own);
     const secret = own.entropy('proof', subject.binding);
-    const { blinding } = own.statistics('aggregate');
+    const { blinding } = own.statistics('on');
     const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);
     eraseBytes(secret);
     const publish = (proofs: readonly Uint8Array[]): void => {

@@ -35,7 +35,7 @@ export function shareStatistics(
   commitment: Uint8Array,
   context: Uint8Array,
 ): VerifiableSharing {
-  const { values, blinding } = own.statistics('aggregate');
+  const { values, blinding } = own.statistics('on');
   const secret = own.entropy('statistics', context);
   const half = (i: number, part: number) =>
     keyedHash('dealing-scalars', secret, commitment, uint64(i), Uint8Array.of(part));

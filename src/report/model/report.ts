@@ -196,7 +196,7 @@ export interface EpochReport {
   /** The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
   /**
-   * A sentence on why no statistics totals were opened although the statistics mode is `aggregate`; otherwise
+   * A sentence on why no statistics totals were opened although the statistics mode is `on`; otherwise
    * null.
    */
   readonly statisticsWithheld: string | null;

@@ -10,7 +10,7 @@ import type { StatisticsReport } from './report.js';
 
 /**
  * Returns a sentence on why a sealed epoch has no statistics totals although the statistics mode is
- * `aggregate`; otherwise null.
+ * `on`; otherwise null.
  */
 export function statisticsWithheld(
   manifest: Pick<Manifest, 'parameters' | 'schema' | 'banks' | 'quorum' | 'faults'>,
@@ -18,7 +18,7 @@ export function statisticsWithheld(
 ): string | null {
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
-  if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
+  if (mode !== 'on' || !outcome || outcome.statistics) return null;
   const least = minSummedDealers(manifest);
   return banks.length < least
     ? `no totals: with ${banks.length} banks they would reveal one bank’s figures; they are opened over ${least} or more`

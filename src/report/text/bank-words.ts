@@ -103,7 +103,7 @@ const FAULTS: Readonly<Record<string, string>> = {
 /** The description of each mode of column statistics. */
 export const STATISTICS_IN_WORDS: Readonly<Record<StatisticsMode, string>> = {
   none: 'not published',
-  aggregate: 'published as totals only',
+  on: 'published as totals only',
   open: 'published for each bank',
 };
 

@@ -60,7 +60,7 @@ export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
   ),
 );
 
-/** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `aggregate` with proofs) and its absence rule. */
+/** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `on` with proofs) and its absence rule. */
 export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Scenario): string =>
   `${oprf ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
 
@@ -144,7 +144,7 @@ export function withProofs(scenario: Scenario): Scenario {
       ? { ...member, strategies: [random.pick(PROVING), ...member.strategies] }
       : member,
   );
-  return { ...scenario, statistics: 'aggregate', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
+  return { ...scenario, statistics: 'on', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
 
 /** Draws the bound on differences and the size of the first sketch, mostly below their defaults. */

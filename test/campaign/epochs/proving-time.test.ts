@@ -10,7 +10,7 @@ import type { Scenario } from './scenario.js';
 const COMMON = {
   ...calm,
   records: 24,
-  statistics: 'aggregate',
+  statistics: 'on',
   healsAtMs: 0,
   compared: true,
   differenceMargin: 0,

@@ -79,7 +79,7 @@ class NodeSimulation {
       startTime: Date.UTC(2030, 0, 1) - 1000,
       terms: {
         schema: SCHEMA,
-        parameters: { delta: DELTA, statistics: hasStatistics ? 'aggregate' : 'none' },
+        parameters: { delta: DELTA, statistics: hasStatistics ? 'on' : 'none' },
         oprf: profile === 'private' ? oprfLimitsFor(100_000) : undefined,
       },
       configOf: () => ({

@@ -136,7 +136,7 @@ describe('the setup in the guide', () => {
     await all('keygen --keystore $BANK.keystore.json');
     expect(await all(SETUP[1])).toContain('Totals no statistics are opened');
     const warning = 'A series of totals reveals a single changed balance exactly';
-    expect(await all(`${SETUP[1]} --statistics aggregate`)).toContain(warning);
+    expect(await all(`${SETUP[1]} --statistics on`)).toContain(warning);
     expect(await all(`${SETUP[2]} --json`)).toContain(warning);
     expect(await run(`${SETUP[3]} --json`)).toMatchObject({
       code: 0,

@@ -146,7 +146,7 @@ describe('reconcile', () => {
       ].map((name) => `elsewhere/${name}`),
     );
     expect(existsSync(join(cwd, 'out'))).toBe(false);
-    expect(report.statistics).toMatchObject({ mode: 'aggregate', outliers: [] });
+    expect(report.statistics).toMatchObject({ mode: 'on', outliers: [] });
     const page = read('elsewhere/report.html');
     expect(page).toContain(
       '<pre>npx concordat reconcile --schema schema.json --seed 1 --out elsewhere bank-1.csv',

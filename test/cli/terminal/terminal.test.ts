@@ -402,7 +402,7 @@ describe('the summary', () => {
     const keys = { total: 9, unanimous: 9, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const text = summarise(sampleReport({ keys }), 't', plain).join('\n');
     expect(text).not.toMatch(/of the disputed|Statistics|Suspected/);
-    const none = { mode: 'aggregate', banks: ['a'], fields: [], outliers: [] } as const;
+    const none = { mode: 'on', banks: ['a'], fields: [], outliers: [] } as const;
     expect(summarise(sampleReport({ statistics: none }), 't', plain).join('\n')).toContain(
       'none: no field outside the key is a number',
     );

@@ -84,11 +84,7 @@ function derived({ fixture, dataset, epoch }: Use): Map<string, string> {
 
 const made = new Map<string, Promise<Fixture>>();
 /** The same banks with the same secrets and shares of the seed: only what is named differs. */
-const banksOf = (
-  name: string,
-  statistics: StatisticsMode = 'aggregate',
-  more: object = {},
-): Promise<Fixture> => {
+const banksOf = (name: string, statistics: StatisticsMode = 'on', more: object = {}): Promise<Fixture> => {
   const id = JSON.stringify([name, statistics, more]);
   const known = made.get(id) ?? consortium(4, 1, { name, parameters: { statistics }, ...more });
   made.set(id, known);
@@ -126,7 +122,7 @@ it('a bank of another place, or with another vault, derives other secrets', asyn
   const { manifest, secrets } = await banksOf('one');
   const place = { consortiumId: manifest.consortiumId, bank: BANK, epoch: 0 };
   const of = (vault: Uint8Array, bank: number) =>
-    new OwnData(wholeClaims(sampleDataset()), vault, { ...place, bank }).statistics('aggregate').blinding;
+    new OwnData(wholeClaims(sampleDataset()), vault, { ...place, bank }).statistics('on').blinding;
   const blindings = [of(secrets[1]!.vault, 1), of(secrets[1]!.vault, 2), of(secrets[2]!.vault, 1)];
   expect(new Set(blindings).size).toBe(3);
 });
@@ -140,18 +136,18 @@ it('two commitments of one bank tell nothing of the difference of what they hold
     }),
   );
   const difference = (x: OwnData, y: OwnData): bigint[] =>
-    x.statistics('aggregate').values.map((value, i) => value - y.statistics('aggregate').values[i]!);
-  const blinding = a!.statistics('aggregate').blinding - b!.statistics('aggregate').blinding;
+    x.statistics('on').values.map((value, i) => value - y.statistics('on').values[i]!);
+  const blinding = a!.statistics('on').blinding - b!.statistics('on').blinding;
   expect(blinding).not.toBe(0n);
   // What an attacker tests a guess against: C(b) plus the guessed difference without a blinding.
   const guess = pedersen.add(
-    b!.statisticsCommitment('aggregate'),
+    b!.statisticsCommitment('on'),
     pedersen.commit(
       difference(a!, b!).map((x) => ((x % ORDER) + ORDER) % ORDER),
       0n,
     ),
   );
-  expect(guess).not.toEqual(a!.statisticsCommitment('aggregate'));
+  expect(guess).not.toEqual(a!.statisticsCommitment('on'));
 });
 
 it('a share of the genesis seed is another for another nonce, name or vault', async () => {

@@ -44,7 +44,7 @@ describe('a proposal', () => {
     }));
 
   it('opens totals by default under shared', () =>
-    expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('aggregate'));
+    expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('on'));
 
   it.each([
     ['PROFILE_RECORDS_MISSING', { banks: withoutOffers }],
@@ -127,7 +127,7 @@ describe('the privacy notice', () => {
     expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
   });
 
-  it.each(['aggregate', 'open'] as const)('says what %s statistics give away', (statistics) =>
+  it.each(['on', 'open'] as const)('says what %s statistics give away', (statistics) =>
     expect(privacyNotice({ ...hidden, parameters: { statistics } })[3]).toMatch(
       /single changed balance exactly.*isolate a bank.*shift the sum at will/,
     ),

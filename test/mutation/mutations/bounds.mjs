@@ -110,7 +110,7 @@ export const bounds = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['long-share'], statistics: 'aggregate' },
+    settings: { strategies: ['long-share'], statistics: 'on' },
     alarm: /^bytes: .*sends evidence/,
   },
   {

@@ -33,7 +33,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['bad-shares'], statistics: 'aggregate', disputed: 0 },
+    settings: { strategies: ['bad-shares'], statistics: 'on', disputed: 0 },
     alarm: /^integrity: .*suspects honest/,
   },
   {
@@ -48,7 +48,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { banks: 5, strategies: ['forge-stats'], statistics: 'aggregate', disputed: 0 },
+    settings: { banks: 5, strategies: ['forge-stats'], statistics: 'on', disputed: 0 },
     alarm: /^(agreement|result):/,
   },
   {
@@ -63,7 +63,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { banks: 7, strategies: ['split-slices'], statistics: 'aggregate', disputed: 0 },
+    settings: { banks: 7, strategies: ['split-slices'], statistics: 'on', disputed: 0 },
     alarm: /^integrity: .*suspects honest/,
   },
   {
@@ -113,7 +113,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['stingy-hoarder'], statistics: 'aggregate', disputed: 0 },
+    settings: { strategies: ['stingy-hoarder'], statistics: 'on', disputed: 0 },
     alarm: /^termination:/,
   },
   {
@@ -143,7 +143,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['split-slices', 'other-header'], statistics: 'aggregate', disputed: 0 },
+    settings: { strategies: ['split-slices', 'other-header'], statistics: 'on', disputed: 0 },
     alarm: /^(termination|integrity|result):/,
   },
 ];

@@ -100,7 +100,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { statistics: 'aggregate', strategies: ['false-abridgement'], leads: true },
+    settings: { statistics: 'on', strategies: ['false-abridgement'], leads: true },
     alarm: /^inclusion/,
   },
   {
@@ -115,7 +115,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { statistics: 'aggregate', strategies: ['false-abridgement'], leads: true },
+    settings: { statistics: 'on', strategies: ['false-abridgement'], leads: true },
     alarm: /^termination/,
   },
 ];

@@ -33,7 +33,7 @@ export const evidence = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['slander-by-slices'], statistics: 'aggregate', disputed: 0 },
+    settings: { strategies: ['slander-by-slices'], statistics: 'on', disputed: 0 },
     alarm: /^integrity: .*accuses honest/,
   },
   {

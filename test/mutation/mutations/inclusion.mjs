@@ -254,7 +254,7 @@ export const inclusion = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['unsigned-acknowledgement'], statistics: 'aggregate', disputed: 0.5 },
+    settings: { strategies: ['unsigned-acknowledgement'], statistics: 'on', disputed: 0.5 },
     alarm: /^termination: .*views/,
   },
   {

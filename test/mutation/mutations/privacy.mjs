@@ -109,7 +109,7 @@ export const privacy = [
       {
         file: 'consortium/manifest/parameters.ts',
         find: "profile === 'private' ? 'none'",
-        replace: "profile === 'private' ? 'aggregate'",
+        replace: "profile === 'private' ? 'on'",
       },
     ],
     campaign: 'epochs',

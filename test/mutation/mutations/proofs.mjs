@@ -5,7 +5,7 @@
  *
  * @type {import('../mutation.js').EpochSettings}
  */
-const BASE = { banks: 5, statistics: 'aggregate', provenRows: 64, records: 10, divergence: 0.2, disputed: 0 };
+const BASE = { banks: 5, statistics: 'on', provenRows: 64, records: 10, divergence: 0.2, disputed: 0 };
 
 /**
  * Faults in proofs of statistics. The scenarios use the stand-in prover.

@@ -13,7 +13,7 @@ export const totals = [
       'confidentiality: a bank and a Byzantine bank subtract their own figures and learn those of a third',
     edits: [{ file: 'protocol/draft/draft.ts', find: 'Math.max(quorum, faults + 3)', replace: 'quorum' }],
     campaign: 'epochs',
-    settings: { statistics: 'aggregate', records: 8, disputed: 0, strategies: ['silent'] },
+    settings: { statistics: 'on', records: 8, disputed: 0, strategies: ['silent'] },
     alarm: /^confidentiality: .*totals over/,
   },
 ];

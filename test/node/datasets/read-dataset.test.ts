@@ -73,7 +73,7 @@ function shown(dataset: Dataset) {
     own.common(key, new Set([toHex(id)])).root,
     own.openings(key, [id]),
     keyed.sketch.symbols(0, 3),
-    own.statistics('aggregate'),
+    own.statistics('on'),
     dataset.get(keyDigest),
   ];
 }

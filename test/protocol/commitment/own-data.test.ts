@@ -97,15 +97,15 @@ describe('the statistics commitment', () => {
     const negative = new OwnData(wholeClaims(sampleDataset({ 0: -100_000 })), vault, at());
     const [, sum] = columnStatistics(negative.claims.records);
     expect(sum).toBeLessThan(0n);
-    const { values, blinding } = negative.statistics('aggregate');
+    const { values, blinding } = negative.statistics('on');
     expect(values[1]).toBe(ORDER + sum!);
     expect(values.every((value) => value >= 0n && value < ORDER)).toBe(true);
-    for (const mode of ['aggregate', 'open'] as const)
+    for (const mode of ['on', 'open'] as const)
       expect(
         pedersen.verify(negative.statisticsCommitment(mode), values, negative.statistics(mode).blinding),
       ).toBe(true);
     const plus = values.map((value, i) => (i === 1 ? -sum! : value));
-    expect(pedersen.verify(negative.statisticsCommitment('aggregate'), plus, blinding)).toBe(false);
+    expect(pedersen.verify(negative.statisticsCommitment('on'), plus, blinding)).toBe(false);
   });
 
   it('is to nothing in mode none', () => {
@@ -120,7 +120,7 @@ describe('the statistics commitment', () => {
       own,
       new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
       new OwnData(wholeClaims(dataset), KEY, at()),
-    ].map((data) => data.statistics('aggregate').blinding);
+    ].map((data) => data.statistics('on').blinding);
     expect(new Set(blindings).size).toBe(3);
   });
 });

@@ -83,10 +83,10 @@ describe('a dealer', () => {
       expect(claims.items).toEqual([]);
       expect(header.claims).toEqual(NO_CLAIMS);
       expect(header.dispersal === null).toBe(mode !== 'open');
-      expect(header.statistics === null).toBe(mode !== 'aggregate');
+      expect(header.statistics === null).toBe(mode !== 'on');
       for (const { slice, share } of fragments) {
         expect(slice === null).toBe(mode !== 'open');
-        expect(share === null).toBe(mode !== 'aggregate');
+        expect(share === null).toBe(mode !== 'on');
       }
     }
   });
@@ -103,7 +103,7 @@ describe('a dealer', () => {
   });
 
   it('shares neither key nor statistics alike in another place, under another draft, or by another vault', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const places = [
       {},
       { epoch: EPOCH + 1 },
@@ -124,13 +124,13 @@ describe('a dealer', () => {
   });
 
   it('shares its statistics apart from the key: the commitments have nothing in common', async () => {
-    const { header } = dealt(await dealers(7, 2, 'aggregate'));
+    const { header } = dealt(await dealers(7, 2, 'on'));
     const points = [...header.dispersal!.keyCommitments, ...header.statistics!].map(String);
     expect(new Set(points).size).toBe(6);
   });
 
   it('shares statistics that f + 1 banks open to what its commitment holds, negative sums too', async () => {
-    const fixture = await dealers(7, 2, 'aggregate');
+    const fixture = await dealers(7, 2, 'on');
     const dealing = honest(fixture);
     const { statistics } = accepted(fixture, dealing);
     const shares = dealing.envelopes.map(({ share }, i) => ({ x: i + 1, ys: share! }));
@@ -143,7 +143,7 @@ describe('a dealer', () => {
   });
 
   it('shares statistics that add up over dealers', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const both = [1, 2].map((dealer) => honest(fixture, { dealer }));
     const sum = SharingCommitments.sum(both.map((dealing) => accepted(fixture, dealing).statistics!));
     const shares = [0, 3].map((i) => ({
@@ -174,7 +174,7 @@ describe('a dealer', () => {
   });
 
   it('does not deal beside a commitment to other records or statistics, which would prove it faulty', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const { manifest } = fixture;
     const deal = { manifest, draft: DRAFT, slot: SLOT, key: KEY, ids: idsOf(fixture, 1, [3]) };
     const own = ownData(fixture, 1);

@@ -20,7 +20,7 @@ import {
 /** These tests give everything that an honest bank signs to an attacker who tries to frame it. */
 describe('an honest dealer', () => {
   it('cannot be accused with what it dealt', async () => {
-    for (const mode of ['none', 'aggregate', 'open'] as const)
+    for (const mode of ['none', 'on', 'open'] as const)
       for (const [n, f] of [
         [4, 1],
         [5, 1],
@@ -42,7 +42,7 @@ describe('an honest dealer', () => {
   });
 
   it('cannot be accused where it dealt nothing', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const dealing = honest(fixture, { records: [] });
     const { slices } = honest(fixture);
     expect(proofOf(fixture, dealing, slices)).toBeNull();
@@ -55,7 +55,7 @@ describe('an honest dealer', () => {
   });
 
   it('cannot be accused with what it dealt elsewhere, mixed', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const base = honest(fixture);
     const places = [
       { epoch: EPOCH + 1 },
@@ -118,7 +118,7 @@ describe('an honest dealer', () => {
   });
 
   it('cannot be accused by flipping bits of what it dealt', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const dealing = honest(fixture);
     const { signed, commitment, envelopes } = dealing;
     const encoded = [

@@ -180,7 +180,7 @@ describe('a proof by slices', () => {
 });
 
 describe('a dealer that signs a header which nobody accepts', () => {
-  const HEADERS: readonly (readonly [string, 'none' | 'aggregate', (header: SlicesHeader) => object])[] = [
+  const HEADERS: readonly (readonly [string, 'none' | 'on', (header: SlicesHeader) => object])[] = [
     ['dispersal-missing', 'none', () => ({ dispersal: null })],
     ['dispersal-needless', 'none', () => ({ claims: NO_CLAIMS })],
     [
@@ -188,10 +188,10 @@ describe('a dealer that signs a header which nobody accepts', () => {
       'none',
       ({ dispersal: dealing }) => ({ dispersal: { ...dealing!, k: dealing!.k + 1 } }),
     ],
-    ['statistics-missing', 'aggregate', () => ({ statistics: null })],
+    ['statistics-missing', 'on', () => ({ statistics: null })],
     ['statistics-needless', 'none', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],
-    ['statistics-invalid', 'aggregate', ({ statistics }) => ({ statistics: statistics!.slice(1) })],
-    ['other-statistics', 'aggregate', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],
+    ['statistics-invalid', 'on', ({ statistics }) => ({ statistics: statistics!.slice(1) })],
+    ['other-statistics', 'on', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],
   ];
   it.each(HEADERS)('is proven faulty by it: %s', async (fault, mode, change) => {
     const fixture = await dealers(7, 2, mode);
@@ -218,7 +218,7 @@ describe('a dealer that signs a header which nobody accepts', () => {
   });
 
   it('is judged by its own commitment of that epoch', async () => {
-    const fixture = await dealers(7, 2, 'aggregate');
+    const fixture = await dealers(7, 2, 'on');
     const { signed } = honest(fixture);
     const reason = (commitment: BadShares['commitment']) => reasonOf(badShares(signed, commitment), fixture);
     const other = signCommitment(fixture, { ...commitmentOf(fixture, 1), statistics: zeros });
@@ -233,7 +233,7 @@ describe('a dealer that signs a header which nobody accepts', () => {
 
 describe('a dealer that sends a wrong slice or share under its signature', () => {
   it('is proven faulty by the envelope', async () => {
-    const fixture = await dealers(5, 1, 'aggregate');
+    const fixture = await dealers(5, 1, 'on');
     const { signed, commitment, envelopes } = honest(fixture);
     const { header } = signed;
     const [mine, theirs] = [envelopes[2]!, envelopes[3]!];

@@ -6,7 +6,7 @@ import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/netwo
 // The first leader is honest, gets one commitment of the second leader, and loses its view to the network. The second leader
 // drafts with another commitment and withholds that draft from the first, which is the only bank that can hold both.
 it.each([
-  ['aggregate', 'forward'],
+  ['on', 'forward'],
   ['none', 'draft-copy'],
   ['none', 'reproposal'],
 ] as const)(

@@ -135,7 +135,7 @@ describe('what is agreed of lists that are alike', () => {
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 5)).summed).toEqual([0, 1, 2, 3, 4]);
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 4)).summed).toEqual([]);
     // n = 4, f = 1: a quorum is three, and of three one bank with one Byzantine bank would know the third's own.
-    const few = { statistics: 'aggregate', quorum: 3, faults: 1 } as Manifest;
+    const few = { statistics: 'on', quorum: 3, faults: 1 } as Manifest;
     expect(agreedUnanimously(few, all().slice(0, 3)).summed).toEqual([]);
     expect(agreedFrom(few, lists(...[0, 1, 2].map(() => all().slice(0, 3)))).summed).toEqual([]);
     expect(agreedUnanimously(few, all().slice(0, 4)).summed).toEqual([0, 1, 2, 3]);

@@ -39,7 +39,7 @@ const zeros = new Uint8Array(32);
 
 describe('a header', () => {
   const verdictOf = async (
-    mode: 'none' | 'aggregate' | 'open',
+    mode: 'none' | 'on' | 'open',
     change: (header: SlicesHeader) => Partial<SlicesHeader>,
     records = [17, 3],
   ) => {
@@ -52,15 +52,15 @@ describe('a header', () => {
 
   it('has a dispersal exactly when something is opened', async () => {
     expect(await verdictOf('none', () => ({ dispersal: null }))).toBe('dispersal-missing');
-    expect(await verdictOf('aggregate', () => ({ dispersal: null }))).toBe('dispersal-missing');
+    expect(await verdictOf('on', () => ({ dispersal: null }))).toBe('dispersal-missing');
     expect(await verdictOf('open', () => ({ dispersal: null }), [])).toBe('dispersal-missing');
     expect(await verdictOf('none', () => ({ claims: NO_CLAIMS }))).toBe('dispersal-needless');
     expect(await verdictOf('none', () => ({ dispersal: null }), [])).toBe('accepted');
   });
 
   it('shares statistics exactly in mode aggregate', async () => {
-    const points = honest(await dealers(7, 2, 'aggregate')).signed.header.statistics;
-    expect(await verdictOf('aggregate', () => ({ statistics: null }))).toBe('statistics-missing');
+    const points = honest(await dealers(7, 2, 'on')).signed.header.statistics;
+    expect(await verdictOf('on', () => ({ statistics: null }))).toBe('statistics-missing');
     expect(await verdictOf('none', () => ({ statistics: points }))).toBe('statistics-needless');
     expect(await verdictOf('open', () => ({ statistics: points }))).toBe('statistics-needless');
   });
@@ -96,9 +96,9 @@ describe('a header', () => {
   });
 
   it('shares what the commitment commits to, with a polynomial of degree f', async () => {
-    const other = honest(await dealers(7, 2, 'aggregate'), { dealer: 2 }).signed.header.statistics!;
+    const other = honest(await dealers(7, 2, 'on'), { dealer: 2 }).signed.header.statistics!;
     const statistics = (change: (points: readonly Uint8Array[]) => readonly Uint8Array[]) =>
-      verdictOf('aggregate', (header) => ({ statistics: change(header.statistics!) }));
+      verdictOf('on', (header) => ({ statistics: change(header.statistics!) }));
     expect(await statistics((points) => points.slice(0, 2))).toBe('statistics-invalid');
     expect(await statistics((points) => [...points, points[1]!])).toBe('statistics-invalid');
     expect(await statistics((points) => [points[0]!, zeros, points[2]!])).toBe('statistics-invalid');
@@ -109,7 +109,7 @@ describe('a header', () => {
   });
 
   it('never makes a receiver throw, whatever was decoded', async () => {
-    const fixture = await dealers(4, 1, 'aggregate');
+    const fixture = await dealers(4, 1, 'on');
     const { signed, commitment } = honest(fixture);
     const point = fc.oneof(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.constant(zeros));
     const dealing = fc.record({
@@ -131,7 +131,7 @@ describe('a header', () => {
 
 describe('an envelope', () => {
   it('holds the slice and the share of its receiver and of no other', async () => {
-    for (const mode of ['none', 'aggregate', 'open'] as const) {
+    for (const mode of ['none', 'on', 'open'] as const) {
       const fixture = await dealers(5, 1, mode);
       const dealing = honest(fixture);
       const taken = accepted(fixture, dealing);
@@ -143,7 +143,7 @@ describe('an envelope', () => {
       expect(checkFragment(taken, 2, { ...mine, slice: { ...mine.slice!, share: 5n } })).toBe('wrong-slice');
       const other = honest(fixture, { draft: zeros }).envelopes[2]!;
       expect(checkFragment(taken, 2, { ...mine, slice: other.slice })).toBe('wrong-slice');
-      const shares = mode === 'aggregate' ? [theirs.share, other.share, null, []] : [[1n], []];
+      const shares = mode === 'on' ? [theirs.share, other.share, null, []] : [[1n], []];
       for (const share of shares) expect(checkFragment(taken, 2, { ...mine, share })).toBe('wrong-share');
     }
   });
@@ -181,7 +181,7 @@ describe('an envelope', () => {
 
 /** Every way in which a Byzantine dealer's slices do not open. */
 describe('slices of a Byzantine dealer', () => {
-  const verdictsOf = async (mode: 'none' | 'aggregate' | 'open', lie: Lie, records?: readonly number[]) => {
+  const verdictsOf = async (mode: 'none' | 'on' | 'open', lie: Lie, records?: readonly number[]) => {
     const fixture = await dealers(4, 1, mode);
     const dealing = lying(fixture, lie, records);
     const taken = accepted(fixture, dealing);
@@ -222,7 +222,7 @@ describe('slices of a Byzantine dealer', () => {
     ];
     for (const payload of payloads) expect(await verdictsOf('none', { payload })).toEqual(only('malformed'));
     for (const payload of payloads.slice(0, 3))
-      expect(await verdictsOf('aggregate', { payload })).toEqual(only('malformed'));
+      expect(await verdictsOf('on', { payload })).toEqual(only('malformed'));
   });
 
   it('of records that are not under the data root are not taken', async () => {

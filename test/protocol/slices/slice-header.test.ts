@@ -56,7 +56,7 @@ describe('the digest of claims', () => {
 
 describe('what a dealer signs', () => {
   it('names the whole header: a change of any part is another root', async () => {
-    const { header } = dealt(await dealers(4, 1, 'aggregate'));
+    const { header } = dealt(await dealers(4, 1, 'on'));
     const dealing = header.dispersal!;
     const changes: Partial<SlicesHeader>[] = [
       { epoch: 4 },
@@ -86,7 +86,7 @@ describe('what a dealer signs', () => {
   });
 
   it('tells envelopes apart by header, receiver, slice and share', async () => {
-    const { header, root, fragments } = dealt(await dealers(4, 1, 'aggregate'));
+    const { header, root, fragments } = dealt(await dealers(4, 1, 'on'));
     const [mine, theirs] = [fragments[0]!, fragments[1]!];
     const name = { epoch: header.epoch, slot: header.slot, root };
     const bodies = [
@@ -117,7 +117,7 @@ describe('the wire form', () => {
   });
 
   it('of header, part, envelope and claims is strict', async () => {
-    for (const mode of ['none', 'aggregate', 'open'] as const) {
+    for (const mode of ['none', 'on', 'open'] as const) {
       const { signed, envelopes, claims } = honest(await dealers(4, 1, mode));
       const forms = [
         [slicesHeaderCodec, signed.header],
@@ -148,7 +148,7 @@ describe('the wire form', () => {
   });
 
   it('refuses a scalar that is not reduced', async () => {
-    const { envelopes } = honest(await dealers(4, 1, 'aggregate'));
+    const { envelopes } = honest(await dealers(4, 1, 'on'));
     const { slice, share, signature } = envelopes[0]!;
     for (const bad of [
       { slice: { ...slice!, share: ORDER }, share, signature },
@@ -221,7 +221,7 @@ describe('the wire form', () => {
     [4, 1],
     [7, 2],
   ] as const)('of a real message is what it holds in every statistics mode, n = %i', async (n, f) => {
-    for (const statistics of ['none', 'aggregate', 'open'] as const) {
+    for (const statistics of ['none', 'on', 'open'] as const) {
       const fixture = await dealers(n, f, statistics);
       const columns = statisticsFields(fixture.manifest.schema).length;
       for (const records of [[17, 3, 8], []]) {
@@ -239,7 +239,7 @@ describe('the wire form', () => {
           expect(got).toBe(exactLength(message, f, columns));
           expect([dealing !== null, envelope.share !== null]).toEqual([
             records.length > 0 || statistics === 'open',
-            statistics === 'aggregate',
+            statistics === 'on',
           ]);
           // Statistics in sum come on top of what a payload may take.
           const summed = envelope.share ? 32 * (f + 1) + 32 * (3 * columns + 1) + 2 : 0;

@@ -61,7 +61,7 @@ function proofOf(
   const { committed, witnesses } = prepareStatistics(
     subject,
     alter(ownRows(own, read, 1)),
-    own.statistics('aggregate').blinding,
+    own.statistics('on').blinding,
     SECRET,
   );
   const proof = { ...committed, proofs: simulateProofs(witnesses) };

@@ -8,7 +8,7 @@ import { consortium } from '../fixtures/network.js';
 /** Creates a consortium of four banks that requires proofs, under the development key. */
 export const proving = (terms: Partial<ProofTerms> = {}, more: Parameters<typeof consortium>[2] = {}) =>
   consortium(4, 1, {
-    parameters: { statistics: 'aggregate' },
+    parameters: { statistics: 'on' },
     dryRun: true,
     proofs: { ...developmentTerms(), provingTime: 5000, ...terms },
     ...more,

@@ -68,8 +68,8 @@ describe('statistics as a report has them', () => {
     const odd = datasetOf([1n, 1000n, 1n], [2n, 900_000n, 1n]);
     const statistics = opened(usual, usual, odd, usual);
     expect(report(statistics)!.outliers).toEqual([{ bank: 'bank-2', field: 'amount', figure: 'mean' }]);
-    expect(report({ ...statistics, each: null }, 'aggregate')).toMatchObject({
-      mode: 'aggregate',
+    expect(report({ ...statistics, each: null }, 'on')).toMatchObject({
+      mode: 'on',
       outliers: [],
     });
   });

@@ -53,10 +53,10 @@ function leaksOf(transcript: Transcript, coalitions?: readonly (readonly number[
 describe('what any f banks can read', () => {
   it.each([
     [4, 'none'],
-    [4, 'aggregate'],
+    [4, 'on'],
     [4, 'open'],
     [7, 'none'],
-    [7, 'aggregate'],
+    [7, 'on'],
     [7, 'open'],
   ] as const)('of %i honest banks, statistics %s, is what the rules let out', (banks, statistics) => {
     const transcript = transcriptOf(datasetsFor(banks), { parameters: { statistics } });
@@ -73,24 +73,24 @@ describe('what any f banks can read', () => {
   });
 
   it.each([
-    [4, 'falsify', 'aggregate'],
+    [4, 'falsify', 'on'],
     [4, 'collude', 'none'],
     [4, 'silent', 'open'],
-    [4, 'lying-leader', 'aggregate'],
-    [4, 'equivocate', 'aggregate'],
+    [4, 'lying-leader', 'on'],
+    [4, 'equivocate', 'on'],
     [7, 'collude', 'open'],
-    [7, 'silent', 'aggregate'],
+    [7, 'silent', 'on'],
     [4, 'feigned-lack', 'none'],
-    [7, 'feigned-lack', 'aggregate'],
-    [4, 'copycat', 'aggregate'],
+    [7, 'feigned-lack', 'on'],
+    [4, 'copycat', 'on'],
     [4, 'censor', 'open'],
-    [4, 'late-inclusion', 'aggregate'],
+    [4, 'late-inclusion', 'on'],
     [4, 'split-slices', 'open'],
-    [4, 'bad-shares', 'aggregate'],
-    [4, 'withhold-slices', 'aggregate'],
+    [4, 'bad-shares', 'on'],
+    [4, 'withhold-slices', 'on'],
     [4, 'corrupt-slices', 'open'],
     [4, 'false-attestation', 'none'],
-    [7, 'forge-stats', 'aggregate'],
+    [7, 'forge-stats', 'on'],
   ] as const)(
     'of %i banks, the last f of them %s, statistics %s, is what the rules let out',
     (banks, name, statistics) => {
@@ -240,7 +240,7 @@ describe('the search rings', () => {
           { to: ACCOMPLICE, bytes: encode({ type: 'release', certificate: FORGED, slices: [], share }) },
         ];
       }),
-      { parameters: { statistics: 'aggregate' } },
+      { parameters: { statistics: 'on' } },
     );
     expect(leaks).toEqual(
       expect.arrayContaining([

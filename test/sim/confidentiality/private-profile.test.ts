@@ -180,7 +180,7 @@ describe.each([
   { name: 'give nothing by default', parameters: {}, isOpened: false },
   {
     name: 'leak if the consortium chooses to open them',
-    parameters: { statistics: 'aggregate' },
+    parameters: { statistics: 'on' },
     isOpened: true,
   },
 ] as const)('totals under private $name', ({ parameters, isOpened }) => {

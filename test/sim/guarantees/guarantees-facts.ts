@@ -86,7 +86,7 @@ export const PROVABLE: Readonly<Record<string, Provable>> = {
       if (!attacker.context?.memory.get('deals falsely')) return false;
       const { statistics } = seen.cell;
       if (statistics === 'open') return wasOpened(attacker, seen);
-      return statistics === 'aggregate' && dealtInAgreed(attacker, seen).length > 0;
+      return statistics === 'on' && dealtInAgreed(attacker, seen).length > 0;
     },
   },
 };

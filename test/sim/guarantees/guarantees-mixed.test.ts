@@ -17,4 +17,4 @@ describeGuarantees(
   among('none'),
 );
 describeGuarantees(['crash,falsify,equivocate,withhold-slices'], among('open'));
-describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('aggregate'));
+describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('on'));

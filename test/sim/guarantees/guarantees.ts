@@ -70,7 +70,7 @@ function expectAttacker(attacker: Attacker, seen: ObservedSimulation, state: Ban
 
 type Place = Omit<Cell, 'mix'>;
 
-const MODES = ['none', 'aggregate', 'open'] as const;
+const MODES = ['none', 'on', 'open'] as const;
 /** The strategies that act only as leader, and are therefore always run as one. */
 const LEADERS = new Set(['lying-leader', 'censor', 'copycat']);
 /** The strategies that attack a leader, and are therefore always run as followers. */

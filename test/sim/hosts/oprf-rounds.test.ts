@@ -52,7 +52,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       const { simulation, record } = run(datasets(1n), {
         oprf,
         network,
-        parameters: { statistics: 'aggregate' },
+        parameters: { statistics: 'on' },
       });
       const records = [record, simulation.runEpoch(datasets(2n))];
       expect(simulation.checker.violations).toEqual([]);

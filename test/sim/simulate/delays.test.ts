@@ -86,7 +86,7 @@ describe('message delays from the new-view message to agreement, with votes to a
   it('are five where nothing is sliced, six with slices, and one more where the draft is partial', () => {
     const setting = { banks: 7, statistics: 'none', votes: 'all' } as const;
     expect(course(setting)).toEqual(inOneSlot(5));
-    expect(course({ ...setting, statistics: 'aggregate' })).toEqual(inOneSlot(6));
+    expect(course({ ...setting, statistics: 'on' })).toEqual(inOneSlot(6));
     expect(course({ ...setting, adversary: adversaries.silent! })).toEqual(inOneSlot(6));
   });
 });
@@ -97,16 +97,16 @@ describe('message delays from the new-view message to agreement, with votes to t
   });
 
   it('are eight with slices: for statistics in either mode, or for disputed keys', () => {
-    for (const statistics of ['aggregate', 'open'] as const)
+    for (const statistics of ['on', 'open'] as const)
       expect(course({ banks: 4, statistics })).toEqual(inOneSlot(8));
-    for (const statistics of ['none', 'aggregate'] as const)
+    for (const statistics of ['none', 'on'] as const)
       expect(course({ banks: 7, statistics, disputed: 0.1 })).toEqual(inOneSlot(8));
   });
 
   it('are ten when banks hold different slices: what was attested is proposed in the next slot', () => {
     const adversary = withholding('partial', ({ type }, to) => type === 'slices' && to % 2 === 0);
     for (const banks of [4, 6])
-      expect(course({ banks, statistics: 'aggregate', adversary })).toEqual({
+      expect(course({ banks, statistics: 'on', adversary })).toEqual({
         delays: 10,
         views: 1,
         slots: 2,
@@ -116,9 +116,7 @@ describe('message delays from the new-view message to agreement, with votes to t
   it('are as many when a bank is silent from the start: what is waited for it is no message', () => {
     for (const banks of [4, 6]) {
       expect(course({ banks, statistics: 'none', adversary: adversaries.silent! })).toEqual(inOneSlot(7));
-      expect(course({ banks, statistics: 'aggregate', adversary: adversaries.silent! })).toEqual(
-        inOneSlot(8),
-      );
+      expect(course({ banks, statistics: 'on', adversary: adversaries.silent! })).toEqual(inOneSlot(8));
     }
   });
 
@@ -130,7 +128,7 @@ describe('message delays from the new-view message to agreement, with votes to t
     // Also where five of six banks would be inputs enough: nobody drafts without it.
     for (const banks of [4, 6, 7]) {
       expect(course({ banks, statistics: 'none', adversary })).toEqual({ delays: 9, views: 1, slots: 2 });
-      expect(course({ banks, statistics: 'aggregate', adversary })).toEqual({
+      expect(course({ banks, statistics: 'on', adversary })).toEqual({
         delays: 12,
         views: 1,
         slots: 3,
@@ -142,7 +140,7 @@ describe('message delays from the new-view message to agreement, with votes to t
     const adversary = withholding('late', ({ type }) => type === 'commitment');
     for (const banks of [4, 7]) {
       expect(course({ banks, statistics: 'none', adversary })).toEqual({ delays: 11, views: 1, slots: 2 });
-      expect(course({ banks, statistics: 'aggregate', adversary })).toEqual({
+      expect(course({ banks, statistics: 'on', adversary })).toEqual({
         delays: 12,
         views: 1,
         slots: 2,

@@ -110,14 +110,14 @@ describe('a run without faults', () => {
   });
 
   it('opens no statistics, their sums, or each bank’s, by mode', async () => {
-    const [none, aggregate, open] = [
+    const [none, on, open] = [
       await simulationReport({ ...small, statistics: 'none' }),
-      await simulationReport({ ...small, statistics: 'aggregate' }),
+      await simulationReport({ ...small, statistics: 'on' }),
       await simulationReport({ ...small, statistics: 'open' }),
     ];
-    for (const report of [none, aggregate, open]) expectSound(report);
+    for (const report of [none, on, open]) expectSound(report);
     expect(none.statistics).toBeNull();
-    expect(aggregate.statistics).toMatchObject({ mode: 'aggregate', outliers: [] });
+    expect(aggregate.statistics).toMatchObject({ mode: 'on', outliers: [] });
     expect(aggregate.statistics!.fields).toEqual(open.statistics!.fields);
     expect(open.statistics).toMatchObject({ mode: 'open', banks: ['bank-1', 'bank-2', 'bank-3', 'bank-4'] });
     expect(open.statistics!.fields).toMatchObject([

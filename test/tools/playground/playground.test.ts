@@ -17,7 +17,7 @@ const storyOf = ({ story }: RecordedTrace): string => story.map(({ text }) => te
 describe('a link', () => {
   it('carries the whole scenario', () => {
     const fragment =
-      'banks=31&byzantine=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=aggregate&network=wan&latency=10&fault=forgery&seed=0';
+      'banks=31&byzantine=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=on&network=wan&latency=10&fault=forgery&seed=0';
     expect(fragmentOf(read(fragment))).toBe(fragment);
     expect(read('')).toEqual(DEFAULT_SCENARIO);
   });

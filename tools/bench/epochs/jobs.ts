@@ -30,7 +30,7 @@ async function simulate(build: Build, options: GeneratedPlanOptions): Promise<Fi
   const report = await build.sim.simulationReport({
     seed: 1,
     divergence: SHARE,
-    statistics: 'aggregate',
+    statistics: 'on',
     ...(canChangeDatasets(build) && { change: SHARE, compress: false }),
     ...options,
   });

@@ -13,7 +13,7 @@ const size = (bytes: number): string => byteSize(Math.round(bytes));
 const CALM: LatencyOptions = {
   banks: 10,
   records: 1000,
-  parameters: { statistics: 'aggregate' },
+  parameters: { statistics: 'on' },
 };
 
 function delayRows(

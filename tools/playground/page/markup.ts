@@ -20,7 +20,7 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
   ],
   statistics: [
     ['none', 'no'],
-    ['aggregate', 'yes'],
+    ['on', 'yes'],
   ],
   network: [
     ['synchronous', 'reliable'],

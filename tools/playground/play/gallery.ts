@@ -40,6 +40,6 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
   'Forged statistics': {
     attack: 'The banks add up their totals in secret, and one hands in a forged share of the sum.',
     defence: 'It does not fit what was promised before, and the right sum comes from the other shares.',
-    scenario: { byzantine: 1, strategy: 'forge-stats', lead: 'last', statistics: 'aggregate' },
+    scenario: { byzantine: 1, strategy: 'forge-stats', lead: 'last', statistics: 'on' },
   },
 };

@@ -23,7 +23,7 @@ export interface Scenario extends Readonly<Record<keyof typeof BOUNDS, number>> 
   readonly second: string;
   /** The position of the Byzantine banks in the leader schedule. */
   readonly lead: 'first' | 'last';
-  readonly statistics: 'none' | 'aggregate';
+  readonly statistics: 'none' | 'on';
   readonly network: NetworkPreset;
   /** The fault under which PBFT and Raft run. */
   readonly fault: string;

@@ -90,7 +90,7 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
     ),
   );
   const blindings = new Array<bigint>(chunkCount(1, width)).fill(BigInt(each));
-  const opening = [...figures, own.statistics('aggregate').blinding, ...blindings];
+  const opening = [...figures, own.statistics('on').blinding, ...blindings];
   const link = proveEqualOpenings(contextOf(subject, proof.rows), 3 * width, opening, subject.binding);
   return proofMessage(subject, read, { ...proof, commitments, link }, sign);
 }
