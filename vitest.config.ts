@@ -38,6 +38,7 @@ const ALONE = [
   'test/node/features.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
+  'test/sim/metrics/processor-meter.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',
 ];
 

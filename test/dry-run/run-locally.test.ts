@@ -30,7 +30,15 @@ const datasetsOf = (banks: number, unanimous = 12) =>
 
 /** Returns all of an outcome that does not depend on the simulator or on the wall clock. */
 function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unknown {
-  const ignored = ['invariantsChecked', 'violations', 'network', 'durationMs', 'provingMs', 'verifyingMs'];
+  const ignored = [
+    'invariantsChecked',
+    'violations',
+    'network',
+    'durationMs',
+    'processorTime',
+    'provingMs',
+    'verifyingMs',
+  ];
   const figures = JSON.stringify(report, (name, value) => (ignored.includes(name) ? undefined : value));
   return { ...outcome, report: JSON.parse(figures) };
 }

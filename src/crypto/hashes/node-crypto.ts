@@ -36,7 +36,10 @@ export interface NodeZlib {
 
 /** The global object of Node or a compatible runtime. */
 interface Host {
-  readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
+  readonly process?: {
+    readonly getBuiltinModule?: (name: string) => unknown;
+    readonly cpuUsage?: () => { readonly user: number; readonly system: number };
+  };
 }
 
 /**
@@ -50,3 +53,9 @@ export const nodeCrypto = (): NodeCrypto | null =>
 /** Returns `node:zlib`, or null where it is unavailable. Only the measurement of the baseline uses it. */
 export const nodeZlib = (): NodeZlib | null =>
   ((globalThis as Host).process?.getBuiltinModule?.('node:zlib') as NodeZlib | undefined) ?? null;
+
+/** Returns the processor time of this process in milliseconds, or null where it is unavailable. Only reports use it. */
+export function nodeProcessorMs(): number | null {
+  const usage = (globalThis as Host).process?.cpuUsage?.();
+  return usage ? (usage.user + usage.system) / 1000 : null;
+}

@@ -1,6 +1,6 @@
 /** The store of bases over any {@link PageStore}. Each base is one version of a table's pages, named by its root. */
 
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
   decode,
@@ -45,6 +45,9 @@ const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
 /** Aborts the transaction of a received base that is not the expected one. */
 class WrongBase extends Error {}
 
+/** Does work whose result the banks of one process share under this name. The simulator times it. */
+export type SharedWork = <T>(name: string, work: () => T) => T;
+
 /** A {@link BaseStore} over pages. */
 export class PagedBaseStore implements BaseStore {
   readonly #format: WireRecordFormat;
@@ -62,6 +65,7 @@ export class PagedBaseStore implements BaseStore {
     { schema, oprf }: WireRecordFormat,
     pages: PageStore,
     private readonly siblings: readonly PageStore[] = [],
+    private readonly shared: SharedWork = (_, work) => work(),
   ) {
     this.#format = { schema, oprf };
     this.#pages = pages;
@@ -169,15 +173,16 @@ export class PagedBaseStore implements BaseStore {
 
   #apply(parent: StoredBase, changes: ChangeSet): Base {
     const secret = nextSecret(parent.state, changes);
-    return (
-      this.#named(secretName(secret)) ??
+    const known = this.#named(secretName(secret));
+    if (known) return known;
+    const create = (): Base =>
       this.#copyFromSibling(secret) ??
       this.#write(parent, saltKeyOf(secret), (writer) => {
         writeSentinel(writer, secret);
         writeChanges(this.#format, writer, changes, parent.suspended);
         return writer.finish();
-      })
-    );
+      });
+    return this.#versions.last > 0 ? create() : this.shared(toHex(secret), create);
   }
 
   /** Returns a copy of the base with this secret, if this store is empty and a sibling has only that base. */
@@ -306,11 +311,11 @@ export const memoryBases = (format: WireRecordFormat): BaseStore =>
  * Returns a function that creates stores in memory for the banks of one process. Each store has only the bases that its
  * bank made or received. But when several make the same first base, only one hashes it, and they share its bytes.
  */
-export function siblingBases(format: WireRecordFormat): () => BaseStore {
+export function siblingBases(format: WireRecordFormat, shared?: SharedWork): () => BaseStore {
   const siblings: PageStore[] = [];
   return () => {
     const pages = new MemoryPageStore();
     siblings.push(pages);
-    return new PagedBaseStore(format, pages, siblings);
+    return new PagedBaseStore(format, pages, siblings, shared);
   };
 }

@@ -7,19 +7,23 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dispersal.js';
+import type { SharedWork } from '../../data/base/base-store.js';
 
 /**
  * Returns a suite that computes each verification once for all banks of a dry run. A verification depends
  * only on its arguments, so the tenth bank to check a certificate would repeat the work of the first.
  *
  * The cache is never evicted, so this suite is unsuitable for a node.
+ * @param shared wraps every use of the cache
  */
-export function memoisedSuite(suite: Suite): Suite {
+export function memoisedSuite(suite: Suite, shared: SharedWork = (_, work) => work()): Suite {
   const known = new Map<string, unknown>();
   const once = <T>(operation: string, parts: readonly Uint8Array[], compute: () => T): T => {
     const key = operation + toHex(hash('simulation', ...parts));
-    if (!known.has(key)) known.set(key, compute());
-    return known.get(key) as T;
+    return shared(key, () => {
+      if (!known.has(key)) known.set(key, compute());
+      return known.get(key) as T;
+    });
   };
   const { bls, vrf, identity, dispersal, ristretto } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
@@ -73,10 +77,12 @@ function memoisedDispersal(
     if ('refusal' in outcome) throw outcome.refusal;
     return outcome.value;
   };
-  const sums = new WeakMap<
-    SharingCommitments,
-    { readonly of: readonly SharingCommitments[]; readonly sum: SharingCommitments }
-  >();
+  // Decoding is cached, so equal sharings are the same object and can be numbered by identity.
+  const numbers = new Map<SharingCommitments, Uint8Array>();
+  const numberOf = (sharing: SharingCommitments): Uint8Array => {
+    if (!numbers.has(sharing)) numbers.set(sharing, uint64(numbers.size));
+    return numbers.get(sharing)!;
+  };
   return {
     dealing: (header, context, shape, maxLength) =>
       decoded(
@@ -88,16 +94,7 @@ function memoisedDispersal(
       decoded('statistics', [uint64(threshold), uint64(width), ...commitments], () =>
         dispersal.statistics(threshold, width, commitments),
       ),
-    // Decoding is cached, so equal sharings are the same object and can be compared by identity.
-    sum: (sharings) => {
-      const [first] = sharings;
-      const known = first && sums.get(first);
-      if (known?.of.length === sharings.length && known.of.every((each, i) => each === sharings[i]))
-        return known.sum;
-      const sum = SharingCommitments.sum(sharings);
-      if (first) sums.set(first, { of: [...sharings], sum });
-      return sum;
-    },
+    sum: (sharings) => once('sharings', sharings.map(numberOf), () => SharingCommitments.sum(sharings)),
   };
 }
 

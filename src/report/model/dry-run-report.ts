@@ -4,6 +4,7 @@
 import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { nodeProcessorMs } from '../../crypto/hashes/node-crypto.js';
 import type { Result } from '../../data/outcome/result.js';
 import { checkEvidence } from '../../protocol/evidence/evidence.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
@@ -52,6 +53,9 @@ export interface FinishedDryRun {
  * simulated time.
  */
 export const wallClock = (): number => globalThis.performance.now();
+
+/** Returns the processor time of this process in milliseconds. A browser has none, so it gets the real clock. */
+export const processorClock = (): number => nodeProcessorMs() ?? wallClock();
 
 /**
  * Returns the report of a run, with null in place of everything that only the simulator measures.

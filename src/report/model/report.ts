@@ -287,6 +287,17 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly parameters: Readonly<Record<string, number | string | boolean>>;
   /** The wall-clock duration of the run in milliseconds. Two runs with the same seed differ in it. */
   readonly durationMs: number;
+  /**
+   * The processor time of the last epoch, if the protocol ran in the simulator. Work that simulated banks share is
+   * charged to each in full. Reading records, the OPRF, proofs, disk and transport are not included. Two runs with the
+   * same seed differ in it.
+   */
+  readonly processorTime?: {
+    /** The milliseconds of each bank, in the order of `perBank`. */
+    readonly perBankMs: readonly number[];
+    /** The Δ above which the summary warns: a real consortium's default, or the simulated network's if that is longer. */
+    readonly deltaMs: number;
+  };
 }
 
 /**

@@ -127,7 +127,10 @@ export function summariseSimulation(
     labelledLines([scope, ...trafficFacts(report), ...roundFacts(report), ...rootFacts(report)], paint),
     stepTable(report, paint),
     report.keys.total > 0 ? keyLines(report.keys, paint) : [],
-    labelledLines([...resultFacts(report, findings), ...otherFacts(report), timeFact(report)], paint),
+    labelledLines(
+      [...resultFacts(report, findings), ...otherFacts(report), timeFact(report), ...processorFacts(report)],
+      paint,
+    ),
   ];
   return blocks.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }
@@ -338,6 +341,24 @@ const rootFacts = ({ resultRoot }: Report): Fact[] =>
   resultRoot === '' ? [] : [['Result root', resultRoot]];
 
 const timeFact = ({ durationMs }: Report): Fact => ['Run time', duration(durationMs)];
+
+/** Returns the processor time of the honest banks, with a warning if some need more than Δ. */
+function processorFacts({ processorTime, perBank }: Report): Fact[] {
+  if (!processorTime) return [];
+  const { perBankMs, deltaMs } = processorTime;
+  const times = perBankMs.filter((_, bank) => !isAttacker(perBank[bank]!)).sort((a, b) => a - b);
+  if (times.length === 0) return [];
+  const median = times[Math.floor((times.length - 1) / 2)]!;
+  const slow = times.filter((ms) => ms > deltaMs).length;
+  const warning = `${counted(slow, 'bank')} needed more than Δ = ${duration(deltaMs)} for the epoch. Computing takes no simulated time, but real banks this slow may time out unless the consortium raises Δ.`;
+  return [
+    [
+      'Processor',
+      `${duration(median)} for the median bank on its own, ${duration(times.at(-1)!)} for the busiest`,
+    ],
+    ['Warning', slow > 0 ? warning : null],
+  ];
+}
 
 /** Returns the facts about the certificate, privacy, statistics and accuracy. */
 function otherFacts(report: Report): Fact[] {

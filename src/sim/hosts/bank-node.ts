@@ -3,12 +3,14 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { type Claims, claimsOf } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { recordsRoot } from '../../data/records/records-root.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import type { AdversarialSend, Adversary, ByzantineCore } from '../adversaries/adversary.js';
 import { Attacker, type AttackTools } from '../adversaries/attacker.js';
+import type { ProcessorMeter } from '../metrics/processor-meter.js';
 import { NO_EFFECTS, type NodeEffects } from '../network/world.js';
 import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
 import { SimulatedStore } from './simulated-store.js';
@@ -39,6 +41,8 @@ export interface BankNodeOptions {
   readonly prove: (request: ProofRequest) => { readonly answer: ProofAnswer; readonly after: number };
   /** The tools of the adversary. Null for an honest bank. */
   readonly tools: AttackTools | null;
+  /** Times the steps of the bank's core. */
+  readonly meter?: ProcessorMeter | undefined;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
   /** Called before the bank is told to start a run. */
@@ -158,7 +162,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     const crash = this.countStep();
     let effects: Effects;
     try {
-      effects = (this.#byzantineCore ?? this.#bank).step(input);
+      effects = this.#stepCore(input);
     } catch (error) {
       if (input.type !== 'reconfigure') throw error;
       this.#refusals.push(error);
@@ -170,6 +174,21 @@ export class BankNode extends HostedProcess<Input, BankStep> {
       : effects.send;
     this.#delayed.push(...outgoing.filter(({ after }) => after));
     return { ...effects, send: outgoing.filter(({ after }) => !after) };
+  }
+
+  #stepCore(input: Input): Effects {
+    const core = this.#byzantineCore ?? this.#bank;
+    const { meter } = this.options;
+    if (!meter) return core.step(input);
+    return meter.charge(this.#bank.index, () => {
+      if (input.type === 'start' && this.#bank.base?.summary.rows === 0) {
+        // Without a base, the core hashes all records into a tree, which banks with the same store share.
+        // Building that tree here lets the meter see it.
+        const { store, rows } = this.#dataset;
+        meter.shared(store, () => recordsRoot(store, rows));
+      }
+      return core.step(input);
+    });
   }
 
   protected override write(step: BankStep): void {

@@ -9,6 +9,7 @@ import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/adversary.js';
+import type { ProcessorMeter } from '../metrics/processor-meter.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import type { CrashPoint } from './process.js';
@@ -153,6 +154,8 @@ export interface SimulatedConsortiumOptions extends ResultRules {
   readonly crashesUntilMs?: number;
   /** The time that an epoch may take after the network has healed, in Δ. The default is 2000. */
   readonly patience?: number;
+  /** Measures each bank's processor time. By default nothing is timed. */
+  readonly meter?: ProcessorMeter;
   /** Called for every event of the simulated network. */
   readonly onTrace?: (event: TraceEvent) => void;
   /** Called for every message when it is sent. `onTrace` reports whether and when it arrives. */

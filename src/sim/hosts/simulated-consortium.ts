@@ -88,9 +88,10 @@ export class SimulatedConsortium {
     private readonly options: SimulatedConsortiumOptions,
     previous?: SimulatedConsortium,
   ) {
-    const { schema, banks, faults, adversaries, network, seed } = options;
+    const { schema, banks, faults, adversaries, network, seed, meter } = options;
     this.#random = new Random(seed);
-    const suite = memoisedSuite(options.suite);
+    const memoised = memoisedSuite(options.suite, meter?.shared);
+    const suite = meter?.withMeteredShares(memoised) ?? memoised;
     const consortium =
       options.consortium ??
       createConsortium({
@@ -172,7 +173,7 @@ export class SimulatedConsortium {
     this.#read = createMessageReader(manifest.size);
     const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
-    const createBases = siblingBases(manifest);
+    const createBases = siblingBases(manifest, meter?.shared);
     this.#nodes = secrets.map((secret, index) => {
       const adversary = adversaries.get(index) ?? null;
       return new BankNode({
@@ -187,7 +188,7 @@ export class SimulatedConsortium {
         sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0 || this.#fetchesFirst,
         adversary,
         reconcile: (request) => {
-          const outcome = reconcile(request);
+          const outcome = meter ? meter.charge(index, () => reconcile(request)) : reconcile(request);
           this.checker.onComputed(index, outcome);
           return outcome;
         },
@@ -201,6 +202,7 @@ export class SimulatedConsortium {
           random: this.#random.fork(`attack/${index}`),
           ...createAttackTools(manifest, secret, suite),
         },
+        meter,
         now: () => this.#world.now,
         onOutput: (from, output) => this.#onOutput(from, output),
         onStart: (epoch, run) => this.checker.onStart(index, epoch, run),

@@ -1,6 +1,7 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
+import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
 import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -9,7 +10,12 @@ import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/conso
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
-import { dryRunReport, type FinishedDryRun, wallClock } from '../../report/model/dry-run-report.js';
+import {
+  dryRunReport,
+  type FinishedDryRun,
+  processorClock,
+  wallClock,
+} from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
 import type { Adversary } from '../adversaries/adversary.js';
@@ -18,6 +24,7 @@ import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import type { Outage } from '../hosts/consortium-options.js';
 import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
+import { ProcessorMeter } from '../metrics/processor-meter.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
 import type { NetworkModel } from '../network/network.js';
 import {
@@ -134,10 +141,13 @@ export class MeasuredConsortium {
   readonly #seed: number | Uint8Array;
   readonly #honest: readonly number[];
   readonly #recorder: TimelineRecorder;
+  readonly #meter: ProcessorMeter;
   readonly #byEpoch: EpochReport[] = [];
   #last: EpochRecord | null = null;
   /** Each bank's lower bound in the last epoch, if the baseline is measured. */
   #lowerBounds: (number | null)[] = [];
+  /** Each bank's processor time in the last epoch. */
+  #processorMs: number[] = [];
   #delivered = 0;
 
   /** @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other */
@@ -149,6 +159,7 @@ export class MeasuredConsortium {
     this.#seed = options.seed ?? freshBytes();
     this.#honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));
     this.#recorder = new TimelineRecorder(banks.length, network.deltaMs);
+    this.#meter = new ProcessorMeter(banks.length, processorClock);
     let oprfMessages = 0;
     this.consortium = new SimulatedConsortium({
       schema,
@@ -158,6 +169,7 @@ export class MeasuredConsortium {
       network,
       suite,
       seed: this.#seed,
+      meter: this.#meter,
       // The seeded generator is predictable, so an unseeded simulation must not derive its keys from it.
       ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
       keyCache: options.keyCache,
@@ -200,6 +212,7 @@ export class MeasuredConsortium {
     const last = this.consortium.runEpoch(this.#last ? banks.map(({ dataset }) => dataset) : undefined);
     const honest = this.#present(last);
     this.#last = last;
+    this.#processorMs = this.#meter.take().map(Math.round);
     if (baseline) this.#lowerBounds = lowerBounds(last, honest);
     this.#byEpoch.push(
       baseline
@@ -229,6 +242,10 @@ export class MeasuredConsortium {
       invariantsChecked: true,
       violations: [...simulation.checker.violations],
       naive: measured?.naive ?? null,
+      processorTime: {
+        perBankMs: this.#processorMs,
+        deltaMs: Math.max(DEFAULT_PARAMETERS.delta, options.network.deltaMs),
+      },
       perBank: plain.perBank.map((bank, i) => ({
         ...bank,
         honest: bank.honest ?? (options.honestKnown || null),

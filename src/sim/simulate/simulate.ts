@@ -123,8 +123,9 @@ export interface SimulationResult<S extends Schema = Schema> extends ReconciledT
  * on a simulated network, under the given adversaries. A checker watches the guarantees and lists what it finds in
  * `report.violations`. The report also has the bytes of naive broadcast on the same data, and a lower bound.
  *
- * The same options and seed give the same result, except for `report.durationMs`. The simulation occupies the calling
- * thread until it ends. For datasets of your own without adversaries or measurements, `reconcile` is faster.
+ * The same options and seed give the same result, except for `report.durationMs` and `report.processorTime`.
+ * The simulation occupies the calling thread until it ends.
+ * For datasets of your own without adversaries or measurements, `reconcile` is faster.
  *
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
  * @example Compare the traffic with naive broadcast

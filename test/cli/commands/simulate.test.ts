@@ -74,8 +74,9 @@ describe('simulate', () => {
         '--json',
       );
       expect([code, stderr]).toEqual([0, '']);
-      const { durationMs, ...report } = JSON.parse(stdout);
+      const { durationMs, processorTime, ...report } = JSON.parse(stdout);
       expect(durationMs).toBeGreaterThan(0);
+      expect(processorTime.perBankMs).toHaveLength(4);
       return report;
     };
     const report = await figures('3');

@@ -73,6 +73,7 @@ describe('simulate', () => {
     const small = { banks: 4, records: 20 };
     const [left, said] = [await simulationReport(small), await simulationReport({ ...small, seed: 1 })];
     expect(left.seed).toBe(1);
-    expect({ ...left, durationMs: 0 }).toEqual({ ...said, durationMs: 0 });
+    const untimed = { durationMs: 0, processorTime: null };
+    expect({ ...left, ...untimed }).toEqual({ ...said, ...untimed });
   });
 });

@@ -14,7 +14,7 @@ import { expectSound } from './sound-report.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 const small = { banks: 4, records: 60 } as const;
-const timeless = ({ durationMs, ...report }: Report): string => {
+const timeless = ({ durationMs, processorTime: _, ...report }: Report): string => {
   expect(durationMs).toBeGreaterThanOrEqual(0);
   return JSON.stringify(report);
 };
