@@ -1,5 +1,8 @@
 import { type SweepResult, type SweepRow, sweepResult } from '../../src/report/model/sweep.js';
 
+/** The settings of the made-up sweeps. */
+export const SETTINGS = { seed: 1, churn: 0.01 };
+
 /** Returns a made-up row in which the protocol always sends 10 kB for each bank. */
 export function sampleRow(banks: number, records: number, changes: Partial<SweepRow> = {}): SweepRow {
   return {
@@ -8,6 +11,8 @@ export function sampleRow(banks: number, records: number, changes: Partial<Sweep
     divergence: 0.01,
     disputed: 0,
     profile: 'shared',
+    statistics: 'none',
+    epoch: 1,
     adversary: 'none',
     agreement: true,
     violations: [],
@@ -17,6 +22,7 @@ export function sampleRow(banks: number, records: number, changes: Partial<Sweep
     oprfBytes: 0,
     naiveBytes: 100 * records * banks * (banks - 1),
     naiveCompressedBytes: 40 * records * banks * (banks - 1),
+    naiveChangesBytes: 100 * records * banks * (banks - 1),
     hubBytes: 4 * records * banks,
     lowerBoundBytes: records - 10,
     ...changes,
@@ -26,6 +32,6 @@ export function sampleRow(banks: number, records: number, changes: Partial<Sweep
 /** Returns a made-up sweep over banks and records. */
 export const sampleSweep = (): SweepResult =>
   sweepResult(
-    1,
+    SETTINGS,
     [4, 7].flatMap((banks) => [10, 100, 1000].map((records) => sampleRow(banks, records))),
   );

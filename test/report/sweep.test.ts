@@ -4,7 +4,7 @@ import { sweepLines } from '../../src/report/sweep/lines.js';
 import { sweepPage } from '../../src/report/sweep/page.js';
 import { baselineFindings, sweepCsv } from '../../src/report/sweep/words.js';
 import { paintFor } from '../../src/report/text/paint.js';
-import { sampleRow, sampleSweep } from './sample-sweep.js';
+import { SETTINGS, sampleRow, sampleSweep } from './sample-sweep.js';
 
 const plain = paintFor(process.stdout, { NO_COLOR: '1' });
 
@@ -19,15 +19,18 @@ describe('the break-even points of a sweep', () => {
 
   it('are all named if the curves cross twice, and a tie is no win', () => {
     const rows = [5, 10, 5].map((bytes, i) => sampleRow(4, 10, { disputed: i / 10, bytes, naiveBytes: 10 }));
-    expect(baselineFindings(sweepResult(1, rows))[0]!.breakEvens).toEqual([
+    expect(baselineFindings(sweepResult(SETTINGS, rows))[0]!.breakEvens).toEqual([
       'between 0% and 10% disputed keys, and sends less below that',
       'between 10% and 20% disputed keys, and sends less above that',
     ]);
   });
 
   it('count the OPRF, in the summary and on the page too', () => {
-    const costs = { profile: 'private', bytes: 30_000, oprfBytes: 300_000, naiveBytes: 250_000 } as const;
-    const result = sweepResult(1, [sampleRow(4, 10, { ...costs, naiveBytes: 1 }), sampleRow(4, 200, costs)]);
+    const costs = { profile: 'private', bytes: 330_000, oprfBytes: 300_000, naiveBytes: 250_000 } as const;
+    const result = sweepResult(SETTINGS, [
+      sampleRow(4, 10, { ...costs, naiveBytes: 1 }),
+      sampleRow(4, 200, costs),
+    ]);
     expect(result.breakEvens.filter(({ baseline }) => baseline === 'naiveBytes')).toEqual([]);
     expect(baselineFindings(result)[0]!.summary).toContain('naive broadcast in 0 of 2 runs');
     expect(sweepLines(result, plain).join(' ')).toContain('330 kB');
@@ -35,7 +38,7 @@ describe('the break-even points of a sweep', () => {
   });
 
   it('are not extrapolated beyond the grid', () => {
-    const result = sweepResult(1, [sampleRow(4, 100), sampleRow(4, 1000)]);
+    const result = sweepResult(SETTINGS, [sampleRow(4, 100), sampleRow(4, 1000)]);
     expect(result.breakEvens).toEqual([]);
     for (const { summary } of baselineFindings(result)) expect(summary).toContain('no break-even point');
   });
@@ -43,24 +46,68 @@ describe('the break-even points of a sweep', () => {
   it('rest neither on runs without agreement nor on baselines that were not measured', () => {
     const unmeasured = { naiveCompressedBytes: null, hubBytes: null };
     const rows = [sampleRow(4, 10, unmeasured), sampleRow(4, 100, { ...unmeasured, agreement: false })];
-    const result = sweepResult(1, rows);
+    const result = sweepResult(SETTINGS, rows);
     expect(result.breakEvens).toEqual([]);
     expect(baselineFindings(result)).toHaveLength(1);
   });
 });
 
+describe('a sweep over epochs', () => {
+  const run = [250, 50, 50, 40].map((bytes, i) =>
+    sampleRow(4, 10, {
+      epoch: i + 1,
+      profile: 'private',
+      bytes,
+      naiveBytes: 150,
+      naiveCompressedBytes: null,
+      naiveChangesBytes: i === 0 ? 300 : 20,
+      hubBytes: 300,
+    }),
+  );
+  const result = sweepResult(SETTINGS, run);
+
+  it('breaks even where the cumulative bytes stay lower, and neither at a tie nor with a lead that is lost', () => {
+    expect(result.breakEvenEpochs).toMatchObject([
+      { baseline: 'naiveBytes', epoch: 3 },
+      { baseline: 'naiveChangesBytes', epoch: null },
+      { baseline: 'hubBytes', epoch: 1 },
+    ]);
+  });
+
+  it('names no break-even epoch for a run that ends without agreement', () => {
+    expect(sweepResult(SETTINGS, run.with(3, { ...run[3]!, agreement: false })).breakEvenEpochs).toEqual([]);
+  });
+
+  it('says where a broadcast of changed rows wins, and what it does not give', () => {
+    const lines = sweepLines(result, plain);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+    for (const text of [lines.join(' ').replaceAll(/ +/g, ' '), sweepPage(result, '')]) {
+      expect(text).toContain('From epoch 3, it has paid for itself against naive broadcast');
+      expect(text).toContain('cheaper in 3 of 3 later epochs');
+      expect(text).toContain('It gives no seal');
+    }
+  });
+
+  it('plots cumulative bytes', () => {
+    expect(sweepPage(result, '')).toContain('[250,300,350,390]');
+  });
+});
+
 describe('the output of a sweep', () => {
   it('names a run that failed in the summary, the page and the CSV file', () => {
-    const result = sweepResult(1, [sampleRow(4, 10), sampleRow(4, 100, { violations: ['result: <wrong>'] })]);
+    const result = sweepResult(SETTINGS, [
+      sampleRow(4, 10),
+      sampleRow(4, 100, { violations: ['result: <wrong>'] }),
+    ]);
     expect(sweepLines(result, plain).join(' ')).toMatch(/These runs failed.*100 records.*<wrong>/);
     expect(sweepPage(result, '')).toMatch(/1 run failed.*&lt;wrong&gt;/);
-    expect(sweepCsv(result)).toMatch(/,none,0\n.*,none,1\n$/);
+    expect(sweepCsv(result)).toMatch(/,none,0,none,1,12000\n.*,none,1,none,1,120000\n$/);
   });
 
   it('fits 80 columns when every setting varies', () => {
     const changes = { profile: 'private', adversary: 'silent', oprfBytes: 1e9, divergence: 0.001 } as const;
     const rows = [sampleRow(4, 10), sampleRow(100, 1_000_000, { ...changes, disputed: 0.125 })];
-    const lines = sweepLines(sweepResult(1, rows), plain);
+    const lines = sweepLines(sweepResult(SETTINGS, rows), plain);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     expect(lines.join(' ')).toContain('OPRF');
   });

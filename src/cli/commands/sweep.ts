@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
-import { PROFILES } from '../../consortium/manifest/parameters.js';
+import { PROFILES, STATISTICS_MODES } from '../../consortium/manifest/parameters.js';
 import { sweepResult } from '../../report/model/sweep.js';
 import { sweepLines } from '../../report/sweep/lines.js';
 import { sweepPage } from '../../report/sweep/page.js';
@@ -23,7 +23,7 @@ interface SweepFlags extends Omit<SweepOptions, 'onProgress'>, JsonFlag {
   readonly report?: string;
 }
 
-/** Defines `concordat sweep`, which measures the bytes of an epoch at every point of a grid of settings. */
+/** Defines `concordat sweep`, which measures the bytes of each epoch at every point of a grid of settings. */
 export function define(command: Command): void {
   const shares = listOf(decimalNumber(0, 1));
   command
@@ -49,14 +49,25 @@ export function define(command: Command): void {
       listOf(oneOf(PROFILES)),
     )
     .option(
+      '--statistics <mode,…>',
+      'column statistics: on, none (default: on under shared, none under private)',
+      listOf(oneOf(STATISTICS_MODES)),
+    )
+    .option(
       '--adversary <name,…>',
       'none, or strategies from `simulate --list-adversaries`; each gets its own runs, in which f banks follow it (default: none)',
       listOf(String),
     )
+    .option('--epochs <n>', 'number of consecutive epochs in each run (default: 1)', wholeNumber(1, 10_000))
+    .option(
+      '--churn <share>',
+      'share of records that change between epochs (default: 0.01)',
+      decimalNumber(0, 1),
+    )
     .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
     .option('--threads <n>', 'runs at the same time (default: the number of cores)', wholeNumber(1, 256))
     .option('--force', 'run a grid that is estimated to take more than ten minutes of processor time')
-    .option('--csv <file.csv>', 'write one line for each run')
+    .option('--csv <file.csv>', 'write one line for each epoch of each run')
     .option('--report <file.html>', 'write a page with plots')
     .option('--json', 'print the rows and the break-even points as JSON')
     .action(run);
@@ -86,7 +97,7 @@ async function run({ threads, csv, report, json = false, ...options }: SweepFlag
   const show = (done: number): void => progress.show(`${done} of ${grid.points.length} runs done`);
   show(0);
   const rows = await measureInThreads(grid, threads ?? availableParallelism(), show).finally(progress.clear);
-  const result = sweepResult(grid.seed, rows);
+  const result = sweepResult(grid, rows);
 
   const files = new Map<string, string>();
   if (csv !== undefined) files.set(csv, sweepCsv(result));

@@ -8,19 +8,22 @@ const HEAP = { maxYoungGenerationSizeMb: 192 };
 
 /**
  * Measures the points of a grid in at most `count` threads, and returns the rows in the grid's order. A row depends
- * only on its point and the seed, so the number of threads does not change the result.
+ * only on its point and the settings, so the number of threads does not change the result.
  * @param onRow called with the number of finished points
  */
 export async function measureInThreads(
-  { points, seed }: Grid,
+  { points, ...settings }: Grid,
   count: number,
   onRow: (done: number) => void,
 ): Promise<SweepRow[]> {
   // Points with the same number of records share a generated table. Long runs go first, so that threads end together.
   const queue = [...points.entries()]
-    .sort(([, a], [, b]) => b.records - a.records || estimatedSeconds(b) - estimatedSeconds(a))
+    .sort(
+      ([, a], [, b]) =>
+        b.records - a.records || estimatedSeconds(b, settings) - estimatedSeconds(a, settings),
+    )
     .values();
-  const rows: SweepRow[] = [];
+  const rows: SweepRow[][] = [];
   let done = 0;
   const drain = async (measure: PointRunner['measure']): Promise<void> => {
     for (const [index, point] of queue) {
@@ -30,19 +33,19 @@ export async function measureInThreads(
   };
   const needed = Math.min(count, points.length);
   if (needed === 1) {
-    const runner = new PointRunner(seed);
+    const runner = new PointRunner(settings);
     await drain((point) => runner.measure(point));
-    return rows;
+    return rows.flat();
   }
   const program = builtProgram('cli/sweep/worker.js');
   const threads = Array.from(
     { length: needed },
-    () => new Thread(program, { workerData: seed, resourceLimits: HEAP }),
+    () => new Thread(program, { workerData: settings, resourceLimits: HEAP }),
   );
   try {
     await Promise.all(threads.map((thread) => drain((point) => thread.request(point))));
   } finally {
     await Promise.all(threads.map((thread) => thread.terminate()));
   }
-  return rows;
+  return rows.flat();
 }

@@ -1,5 +1,5 @@
 // The result of a sweep, and the search for its break-even points.
-import type { Profile } from '../../consortium/manifest/parameters.js';
+import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 
 /**
  * The settings of one run of a sweep. They mean the same as the options of `simulate`.
@@ -18,33 +18,42 @@ export interface SweepPoint {
   readonly disputed: number;
   /** The privacy profile. */
   readonly profile: Profile;
+  /** Whether the banks compute column statistics. */
+  readonly statistics: StatisticsMode;
   /** The strategy of the f Byzantine banks, or `none` if all banks are honest. */
   readonly adversary: string;
 }
 
 /**
- * The measurements at one point of a sweep. Bytes are those of all messages of all banks in one epoch, without
+ * The measurements of one epoch at one point of a sweep. Bytes are those of all messages of all banks, without
  * transport headers.
  * @category Reports
  * @stable
  */
 export interface SweepRow extends SweepPoint {
+  /** The number of the epoch, from 1. */
+  readonly epoch: number;
   /** True if all honest banks sealed the same result. */
   readonly agreement: boolean;
   /** The violations of guarantees that the checker found. */
   readonly violations: readonly string[];
-  /** The bytes that the protocol sent, as in `report.bytes.total` of `simulate`. */
+  /** The bytes that the protocol sent, including the OPRF: `report.bytes.total` of `simulate` plus `oprfBytes`. */
   readonly bytes: number;
-  /** The number of messages that the protocol sent. */
+  /** The number of messages that the protocol sent, without the OPRF. */
   readonly messages: number;
   /** The number of message delays until every honest bank had the commit certificate. */
   readonly rounds: number;
-  /** Under `private`, the bytes of the OPRF evaluations before this first epoch; otherwise 0. `bytes` excludes them. */
+  /** Under `private`, the part of `bytes` for the OPRF evaluations before this epoch; otherwise 0. */
   readonly oprfBytes: number;
   /** The bytes of naive broadcast: every bank sends its dataset, and then a digest of the result, to every other bank. */
   readonly naiveBytes: number;
   /** The same with datasets compressed by brotli at quality 9. Null in a runtime without brotli, such as a browser. */
   readonly naiveCompressedBytes: number | null;
+  /**
+   * The bytes of naive broadcast if every bank sends only its rows that changed since the previous epoch, and the
+   * digests of its removed keys. Nothing is compressed. In the first epoch it equals `naiveBytes`.
+   */
+  readonly naiveChangesBytes: number;
   /**
    * The bytes with a trusted hub: every bank uploads its compressed dataset once, and the hub returns
    * `lowerBoundBytes` of corrections. No signatures or digests are counted. Null in a runtime without brotli.
@@ -55,15 +64,26 @@ export interface SweepRow extends SweepPoint {
 }
 
 /** The settings of a point, in the order in which the rows are sorted. */
-export const SWEEP_AXES = ['profile', 'adversary', 'banks', 'records', 'divergence', 'disputed'] as const;
+export const SWEEP_AXES = [
+  'profile',
+  'statistics',
+  'adversary',
+  'banks',
+  'records',
+  'divergence',
+  'disputed',
+] as const;
 export type SweepAxis = (typeof SWEEP_AXES)[number];
 
 /** The settings that are numbers, so that a break-even point can lie between two of their values. */
 export const NUMERIC_AXES = ['records', 'divergence', 'disputed', 'banks'] as const;
 export type NumericAxis = (typeof NUMERIC_AXES)[number];
 
+/** Returns whether a setting is a number. */
+export const isNumeric = (axis: SweepAxis): axis is NumericAxis => NUMERIC_AXES.includes(axis as NumericAxis);
+
 /** The members of a row that hold the bytes of an alternative to the protocol. */
-export const BASELINES = ['naiveBytes', 'naiveCompressedBytes', 'hubBytes'] as const;
+const BASELINES = ['naiveBytes', 'naiveCompressedBytes', 'naiveChangesBytes', 'hubBytes'] as const;
 export type Baseline = (typeof BASELINES)[number];
 
 /**
@@ -73,8 +93,8 @@ export type Baseline = (typeof BASELINES)[number];
  * @stable
  */
 export interface BreakEven {
-  /** The member of a row with which the sum of `bytes` and `oprfBytes` is compared. */
-  readonly baseline: 'naiveBytes' | 'naiveCompressedBytes' | 'hubBytes';
+  /** The member of a row with which `bytes` is compared. Both are summed over all epochs. */
+  readonly baseline: 'naiveBytes' | 'naiveCompressedBytes' | 'naiveChangesBytes' | 'hubBytes';
   /** The only setting in which the two points differ. */
   readonly axis: 'records' | 'divergence' | 'disputed' | 'banks';
   /** The point at which the protocol sends fewer bytes than the baseline. */
@@ -93,32 +113,94 @@ export interface SweepResult {
   readonly version: 1;
   /** The seed of every run. */
   readonly seed: number;
-  /** One row for each point, sorted by profile and adversary as given, then by banks, records, divergence and disputed. */
+  /** The share of records that change from one epoch to the next. */
+  readonly churn: number;
+  /**
+   * One row for each point and epoch, sorted by profile, statistics and adversary as given, then by banks, records,
+   * divergence, disputed and epoch. A run stops after an epoch without agreement.
+   */
   readonly rows: readonly SweepRow[];
   /** The break-even points within the grid. Runs without agreement are left out of the search. */
   readonly breakEvens: readonly BreakEven[];
+  /** For each baseline and each run that agreed in several epochs, the epoch in which the protocol has paid for itself. */
+  readonly breakEvenEpochs: readonly {
+    /** The settings of the run. */
+    readonly point: SweepPoint;
+    /** The member of a row with which `bytes` is compared. */
+    readonly baseline: BreakEven['baseline'];
+    /** The epoch from which the cumulative bytes stay below the baseline's until the run ends, or null if there is none. */
+    readonly epoch: number | null;
+  }[];
 }
 
 /** Returns the result for the rows of a grid, in the grid's order. */
-export function sweepResult(seed: number, rows: readonly SweepRow[]): SweepResult {
-  const breakEvens = BASELINES.flatMap((baseline) =>
-    NUMERIC_AXES.flatMap((axis) => breakEvensAlong(comparableRows(rows, baseline), axis, baseline)),
+export function sweepResult(
+  { seed, churn }: Pick<SweepResult, 'seed' | 'churn'>,
+  rows: readonly SweepRow[],
+): SweepResult {
+  const totals = runTotals(rows);
+  const breakEvens = baselinesOf(rows).flatMap((baseline) =>
+    NUMERIC_AXES.flatMap((axis) => breakEvensAlong(comparableRows(totals, baseline), axis, baseline)),
   );
-  return { version: 1, seed, rows, breakEvens };
+  return {
+    version: 1,
+    seed,
+    churn,
+    rows,
+    breakEvens,
+    breakEvenEpochs: runsOf(rows).flatMap(breakEvenEpochsOf),
+  };
+}
+
+/** Returns whether any run has more than one epoch. */
+export const hasLaterEpochs = (rows: readonly SweepRow[]): boolean => rows.some(({ epoch }) => epoch > 1);
+
+/** Returns the baselines that are worth comparing. In a first epoch, broadcasting the changes is naive broadcast. */
+export const baselinesOf = (rows: readonly SweepRow[]): Baseline[] =>
+  BASELINES.filter((baseline) => baseline !== 'naiveChangesBytes' || hasLaterEpochs(rows));
+
+/** Groups rows into runs, each of which has the epochs of one point. */
+export const runsOf = (rows: readonly SweepRow[]): SweepRow[][] => seriesAlong(rows, 'epoch');
+
+const SUMMED = ['bytes', 'messages', 'rounds', 'oprfBytes', 'lowerBoundBytes', ...BASELINES] as const;
+
+/** Returns, for each epoch of a run, a row with the sums up to that epoch. */
+export function cumulative(run: readonly SweepRow[]): SweepRow[] {
+  const sums = run.slice(0, 1);
+  for (const row of run.slice(1)) {
+    const before = sums.at(-1)!;
+    const sum = { ...row, violations: [...before.violations, ...row.violations] };
+    for (const key of SUMMED) if (row[key] !== null) sum[key] = row[key] + before[key]!;
+    sums.push(sum);
+  }
+  return sums;
+}
+
+/** Returns one row for each run, with the sums over all its epochs. */
+export const runTotals = (rows: readonly SweepRow[]): SweepRow[] =>
+  runsOf(rows).map((run) => cumulative(run).at(-1)!);
+
+/** Returns the break-even epoch of one run against each baseline that was measured. */
+export function breakEvenEpochsOf(run: readonly SweepRow[]): SweepResult['breakEvenEpochs'] {
+  if (run.length < 2) return [];
+  const sums = cumulative(run);
+  return BASELINES.filter((baseline) => comparableRows(run, baseline).length === run.length).map(
+    (baseline) => {
+      const lastLoss = sums.findLastIndex((sum) => !beats(sum, baseline));
+      return { point: pointOf(run[0]!), baseline, epoch: sums[lastLoss + 1]?.epoch ?? null };
+    },
+  );
 }
 
 /** Returns the rows that can be compared with a baseline. A run without agreement may have stopped early. */
 export const comparableRows = (rows: readonly SweepRow[], baseline: Baseline): SweepRow[] =>
   rows.filter((row) => row.agreement && row[baseline] !== null);
 
-/** Returns the bytes that are compared with the baselines. The epoch cannot begin without the OPRF, so that counts too. */
-export const totalBytes = (row: SweepRow): number => row.bytes + row.oprfBytes;
-
 /** Returns whether the protocol sent fewer bytes than a baseline that was measured. */
-export const beats = (row: SweepRow, baseline: Baseline): boolean => totalBytes(row) < row[baseline]!;
+export const beats = (row: SweepRow, baseline: Baseline): boolean => row.bytes < row[baseline]!;
 
 /** Groups rows into series whose rows differ only in `axis`. The order of the rows is kept. */
-export function seriesAlong(rows: readonly SweepRow[], axis: SweepAxis): SweepRow[][] {
+export function seriesAlong(rows: readonly SweepRow[], axis: SweepAxis | 'epoch'): SweepRow[][] {
   const series = new Map<string, SweepRow[]>();
   for (const row of rows) {
     const name = JSON.stringify(SWEEP_AXES.map((other) => (other === axis ? null : row[other])));
@@ -139,6 +221,14 @@ function breakEvensAlong(rows: readonly SweepRow[], axis: NumericAxis, baseline:
   );
 }
 
-function pointOf({ banks, records, divergence, disputed, profile, adversary }: SweepPoint): SweepPoint {
-  return { banks, records, divergence, disputed, profile, adversary };
+function pointOf({
+  banks,
+  records,
+  divergence,
+  disputed,
+  profile,
+  statistics,
+  adversary,
+}: SweepPoint): SweepPoint {
+  return { banks, records, divergence, disputed, profile, statistics, adversary };
 }

@@ -1,10 +1,20 @@
-import { type SweepAxis, type SweepResult, type SweepRow, totalBytes } from '../model/sweep.js';
+import {
+  cumulative,
+  hasLaterEpochs,
+  isNumeric,
+  runsOf,
+  type SweepAxis,
+  type SweepResult,
+  type SweepRow,
+} from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
 import { PAGE_WIDTH, wrapped } from '../text/layout.js';
 import { byteSize } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import {
   baselineFindings,
+  CHANGES_NOTE,
+  epochFindings,
   failureInWords,
   gridInWords,
   OPRF_NOTE,
@@ -24,7 +34,7 @@ type Column = readonly [title: string, text: (row: SweepRow) => string];
 const size = (bytes: number | null): string => (bytes === null ? '' : byteSize(bytes));
 
 const MEASURES: readonly Column[] = [
-  ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(totalBytes(row))}`],
+  ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(row.bytes)}`],
   ['naive', (row) => size(row.naiveBytes)],
   ['compressed', (row) => size(row.naiveCompressedBytes)],
   ['hub', (row) => size(row.hubBytes)],
@@ -46,11 +56,14 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
     '',
     `  ${paint.bold('Bytes sent by all banks together')}`,
     ...paragraph(gridInWords(result)),
-    ...tables(rows, paint),
+    ...(hasLaterEpochs(rows) ? epochTables(rows, paint) : tables(rows, paint)),
     '',
     ...paragraph(
       'naive: every bank sends its dataset to every other bank. compressed: the same with brotli. hub: every bank uploads its compressed dataset to a trusted hub, which returns corrections. bound: these corrections alone, the lower bound.',
     ).map((line) => paint.dim(line)),
+    ...(hasLaterEpochs(rows)
+      ? ['', ...paragraph(`changes: every bank broadcasts only its changed rows. ${CHANGES_NOTE}`)]
+      : []),
     ...(rows.some(({ oprfBytes }) => oprfBytes > 0) ? ['', ...paragraph(OPRF_NOTE)] : []),
     '',
     ...findings,
@@ -68,9 +81,7 @@ const item = (text: string): string[] =>
 
 function tables(rows: readonly SweepRow[], paint: Paint): string[] {
   const varying = varyingAxes(rows);
-  const inColumns: readonly SweepAxis[] = varying
-    .filter((axis) => axis !== 'profile' && axis !== 'adversary')
-    .slice(-MAX_SETTING_COLUMNS);
+  const inColumns: readonly SweepAxis[] = varying.filter(isNumeric).slice(-MAX_SETTING_COLUMNS);
   const inHeadings = varying.filter((axis) => !inColumns.includes(axis));
   const groups = new Map<string, SweepRow[]>();
   for (const row of rows) {
@@ -80,11 +91,39 @@ function tables(rows: readonly SweepRow[], paint: Paint): string[] {
   }
   const settings = inColumns.map((axis): Column => [axis, (row) => settingValue(row, axis)]);
   return [...groups].flatMap(([heading, own]) => {
-    const oprf: Column[] = own[0]!.profile === 'private' ? [['OPRF', (row) => size(row.oprfBytes)]] : [];
-    const lines = table([...settings, ...MEASURES, ...oprf], own, paint);
-    return ['', ...(heading === '' ? [] : paragraph(heading).map((line) => paint.bold(line))), ...lines];
+    return [
+      ...headingLines(heading, paint),
+      ...table([...settings, ...MEASURES, ...oprfColumns(own)], own, paint),
+    ];
   });
 }
+
+/** Returns a table for each run, with a line for each epoch and their sum, and the run's break-even epochs. */
+function epochTables(rows: readonly SweepRow[], paint: Paint): string[] {
+  const varying = varyingAxes(rows);
+  return runsOf(rows).flatMap((run) => {
+    const total = { ...cumulative(run).at(-1)! };
+    const columns: Column[] = [
+      ['epoch', (row) => (row === total ? 'all' : String(row.epoch))],
+      ...MEASURES.toSpliced(1, 0, ['changes', (row) => size(row.naiveChangesBytes)]),
+      ...oprfColumns(run),
+    ];
+    return [
+      ...headingLines(settingsInWords(total, varying), paint),
+      ...table(columns, [...run, total], paint),
+      '',
+      ...epochFindings(run).flatMap(item),
+    ];
+  });
+}
+
+const headingLines = (heading: string, paint: Paint): string[] => [
+  '',
+  ...(heading === '' ? [] : paragraph(heading).map((line) => paint.bold(line))),
+];
+
+const oprfColumns = (rows: readonly SweepRow[]): Column[] =>
+  rows[0]!.profile === 'private' ? [['OPRF', (row) => size(row.oprfBytes)]] : [];
 
 function table(columns: readonly Column[], rows: readonly SweepRow[], paint: Paint): string[] {
   const cells = [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];

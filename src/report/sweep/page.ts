@@ -3,21 +3,27 @@ import { bulletList, type Html, html } from '../html/html.js';
 import { pageShell, type Section } from '../html/page-shell.js';
 import { bytesCell, type ColumnHead, dataTable, numberCell } from '../html/table.js';
 import {
-  BASELINES,
+  baselinesOf,
   comparableRows,
+  cumulative,
+  hasLaterEpochs,
+  isNumeric,
   NUMERIC_AXES,
   type NumericAxis,
+  runsOf,
+  runTotals,
   type SweepAxis,
   type SweepResult,
   type SweepRow,
   seriesAlong,
-  totalBytes,
 } from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
 import { byteSize, counted, ratio } from '../text/numbers.js';
 import {
   BASELINE_NAMES,
   baselineFindings,
+  CHANGES_NOTE,
+  epochFindings,
   failureInWords,
   gridInWords,
   OPRF_NOTE,
@@ -37,11 +43,23 @@ const LINES = [
     mark: '▲',
     point: 'triangle',
   },
+  { key: 'naiveChangesBytes', name: 'Changed rows', colour: 'ink', mark: '+', point: 'cross' },
   { key: 'hubBytes', name: 'Trusted hub', colour: 'green', mark: '◆', point: 'rectRot' },
   { key: 'lowerBoundBytes', name: 'Lower bound', colour: 'soft', mark: '×', point: 'crossRot' },
 ] as const;
 
-const AXIS_TITLES: Readonly<Record<SweepAxis, string>> = {
+const linesOf = (rows: readonly SweepRow[]) =>
+  LINES.filter(({ key }) => key !== 'naiveChangesBytes' || hasLaterEpochs(rows));
+
+/** A setting or the epoch, by which plots and tables tell rows apart. */
+type Axis = SweepAxis | 'epoch';
+
+const axisValue = (row: SweepRow, axis: Axis): string =>
+  axis === 'epoch' ? String(row.epoch) : settingValue(row, axis);
+
+const AXIS_TITLES: Readonly<Record<Axis, string>> = {
+  epoch: 'Epoch',
+  statistics: 'Statistics',
   profile: 'Profile',
   adversary: 'Adversary',
   banks: 'Banks',
@@ -54,27 +72,32 @@ const AXIS_TITLES: Readonly<Record<SweepAxis, string>> = {
 const MAX_PLOTS = 24;
 
 const DEFINITIONS = [
-  'Concordat: every message of every bank in one epoch on a synchronous network, including signatures, but without transport headers.',
+  'Concordat: every message of every bank on a synchronous network, including signatures, but without transport headers.',
   'Naive broadcast: every bank sends its whole dataset, and then a digest of its result, to every other bank. Nothing is signed.',
   'Compressed broadcast: the same, with each dataset compressed by brotli at quality 9.',
-  'Trusted hub: every bank uploads its compressed dataset once, and the hub returns to each bank only the records that it lacks. The hub sees all data, and nobody can check it.',
+  'Changed rows: naive broadcast in the first epoch. In later ones, every bank sends only its changed rows and the digests of its removed keys, uncompressed.',
+  'Trusted hub: every bank uploads its compressed dataset in each epoch, and the hub returns to each bank only the records that it lacks. The hub sees all data, and nobody can check it.',
   'Lower bound: the encoded size of the records of the result that honest banks lacked. A logarithmic plot cannot show it where it is zero.',
   'Divergence: the share of keys on which one honest bank has an error.',
   'Disputed keys: the share of further keys on which so many banks differ that no version settles, so the banks open their records.',
+  'Churn: the share of records that change between epochs. Banks also fix their old errors and make new ones.',
   'Rounds: the message delays until every honest bank has the commit certificate.',
 ];
 
 /** Renders a sweep as one self-contained HTML page. */
 export function sweepPage(result: SweepResult, command: string): string {
-  // Every plot, tile and table shows the protocol's bytes with those of the OPRF.
-  const rows = result.rows.map((row) => ({ ...row, bytes: totalBytes(row) }));
+  const { rows } = result;
+  const totals = runTotals(rows);
+  const epochAxis = hasLaterEpochs(rows) ? (['epoch'] as const) : [];
   const varying = varyingAxes(rows);
-  const plotted = NUMERIC_AXES.filter((axis) => varying.includes(axis)).map((axis) => plotsAlong(rows, axis));
+  const plotted = [...epochAxis, ...NUMERIC_AXES.filter((axis) => varying.includes(axis))].map((axis) =>
+    plotsAlong(rows, axis),
+  );
   const failed = rows.filter((row) => !isSound(row));
   const verdict =
     failed.length === 0
       ? html`<p class="verdict good">✔ Agreed in every run</p>`
-      : html`<p class="verdict bad">✘ ${counted(failed.length, 'run')} failed</p>${bulletList(failed.map(failureInWords))}`;
+      : html`<p class="verdict bad">✘ ${counted(runsOf(failed).length, 'run')} failed</p>${bulletList(failed.map(failureInWords))}`;
   const findings = baselineFindings(result).map(
     ({ summary, breakEvens }) =>
       html`<p>${summary}</p>${breakEvens.length > 0 ? bulletList(breakEvens) : ''}`,
@@ -82,7 +105,7 @@ export function sweepPage(result: SweepResult, command: string): string {
   const note = rows.some(({ oprfBytes }) => oprfBytes > 0) ? html`<p>${OPRF_NOTE}</p>` : '';
   return pageShell({
     title: 'Message sizes compared',
-    first: html`<h1>Message sizes compared</h1><p class="soft">${gridInWords(result)}</p>${verdict}${note}${tiles(rows)}`,
+    first: html`<h1>Message sizes compared</h1><p class="soft">${gridInWords(result)}</p>${verdict}${note}${tiles(totals)}`,
     sections: [
       ...plotted.slice(0, 1).map(({ section }) => section),
       {
@@ -91,7 +114,11 @@ export function sweepPage(result: SweepResult, command: string): string {
         content: html`${findings}<p class="soft">Each break-even point is given as the two measured values between which it lies. To narrow it down, sweep more values between them.</p>`,
       },
       ...plotted.slice(1).map(({ section }) => section),
-      { id: 'runs', title: 'All runs', content: rowsTable(rows, varying, 'Table of all runs', true) },
+      {
+        id: 'runs',
+        title: 'All runs',
+        content: rowsTable(rows, [...varying, ...epochAxis], 'Table of all runs', true),
+      },
       { id: 'counted', title: 'What is counted', content: bulletList(DEFINITIONS) },
       { id: 'again', title: 'Run it again', content: html`<pre>${command}</pre>` },
     ],
@@ -102,7 +129,7 @@ export function sweepPage(result: SweepResult, command: string): string {
 
 /** Shows the best and the worst run against each baseline. */
 function tiles(rows: readonly SweepRow[]): Html {
-  const shown = BASELINES.flatMap((baseline) => {
+  const shown = baselinesOf(rows).flatMap((baseline) => {
     const saving = (row: SweepRow): number => row[baseline]! / row.bytes;
     const sorted = comparableRows(rows, baseline).sort((a, b) => saving(b) - saving(a));
     if (sorted.length === 0) return [];
@@ -114,60 +141,68 @@ function tiles(rows: readonly SweepRow[]): Html {
   return shown.length === 0 ? html`` : html`<dl class="tiles">${shown}</dl>`;
 }
 
-/** Returns a section with one plot for each combination of the other settings. */
-function plotsAlong(rows: readonly SweepRow[], axis: NumericAxis): { section: Section; figures: Figure[] } {
+/** Returns a section with one plot for each combination of the other settings. Bytes are summed over the epochs. */
+function plotsAlong(
+  rows: readonly SweepRow[],
+  axis: NumericAxis | 'epoch',
+): { section: Section; figures: Figure[] } {
   const others = varyingAxes(rows).filter((other) => other !== axis);
-  const all = seriesAlong(rows, axis);
-  const title = `Bytes by ${AXIS_TITLES[axis].toLowerCase()}`;
+  const runs = runsOf(rows);
+  const all = axis === 'epoch' ? runs.map(cumulative) : seriesAlong(runTotals(rows), axis);
+  const lines = linesOf(rows);
+  const title = `${hasLaterEpochs(rows) ? 'Cumulative bytes' : 'Bytes'} by ${AXIS_TITLES[axis].toLowerCase()}`;
   // All plots of a section have the same vertical scale, so that they can be compared.
-  const values = rows.flatMap((row) => LINES.map(({ key }) => row[key] ?? 0)).filter((bytes) => bytes > 0);
+  const values = all
+    .flat()
+    .flatMap((row) => lines.map(({ key }) => row[key] ?? 0))
+    .filter((bytes) => bytes > 0);
   const range = [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
   const plots = all.slice(0, MAX_PLOTS).map((series, i) => {
     const heading = settingsInWords(series[0]!, others);
     const last = series.at(-1)!;
-    const sizes = LINES.flatMap(({ key, name }) =>
+    const sizes = lines.flatMap(({ key, name }) =>
       last[key] === null ? [] : `${name} ${byteSize(last[key])}`,
     );
     const caption = heading === '' ? title : `${title}: ${heading}`;
+    const end = axis === 'epoch' ? `epoch ${last.epoch}` : settingsInWords(last, [axis]);
+    const findings = axis === 'epoch' ? epochFindings(runs[i]!) : [];
     const figure: Figure = {
       name: `curves-${axis}-${i}`,
-      finding: `${caption}. At ${settingsInWords(last, [axis])}: ${sizes.join('; ')}.`,
+      finding: `${caption}. At ${end}: ${sizes.join('; ')}.`,
       data: {
         title: AXIS_TITLES[axis].toLowerCase(),
         values: series.map((row) => row[axis]),
-        labels: series.map((row) => settingValue(row, axis)),
+        labels: series.map((row) => axisValue(row, axis)),
+        isLinear: axis === 'epoch',
         range,
-        lines: LINES.map((line) => ({ ...line, bytes: series.map((row) => row[line.key]) })),
+        lines: lines.map((line) => ({ ...line, bytes: series.map((row) => row[line.key]) })),
       },
       legend: html``,
       table: rowsTable(series, [axis], `${caption}, as a table`, false),
     };
     return {
       figure,
-      markup: html`<div>${heading && html`<h3>${heading}</h3>`}${figureMarkup(figure)}</div>`,
+      markup: html`<div>${heading && html`<h3>${heading}</h3>`}${figureMarkup(figure)}${findings.length > 0 ? bulletList(findings) : ''}</div>`,
     };
   });
-  const legend = html`<ul class="legend">${LINES.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
+  const legend = html`<ul class="legend">${lines.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
   const markup = plots.map((plot) => plot.markup);
   const omitted =
     all.length > MAX_PLOTS
       ? html`<p class="soft">These are the first ${MAX_PLOTS} of ${all.length} plots. The table has all runs.</p>`
       : '';
-  const content = html`${legend}${plots.length === 1 ? markup : html`<div class="plots">${markup}</div>`}${omitted}`;
+  const note = axis === 'epoch' ? html`<p>${CHANGES_NOTE}</p>` : '';
+  const content = html`${legend}${plots.length === 1 ? markup : html`<div class="plots">${markup}</div>`}${omitted}${note}`;
   return { section: { id: `by-${axis}`, title, content }, figures: plots.map(({ figure }) => figure) };
 }
 
-function rowsTable(
-  rows: readonly SweepRow[],
-  axes: readonly SweepAxis[],
-  caption: string,
-  isLong: boolean,
-): Html {
+function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: string, isLong: boolean): Html {
   const hasOprf = rows.some(({ oprfBytes }) => oprfBytes > 0);
-  const isName = (axis: SweepAxis): boolean => axis === 'profile' || axis === 'adversary';
+  const isName = (axis: Axis): boolean => axis !== 'epoch' && !isNumeric(axis);
+  const measures = linesOf(rows);
   const heads: ColumnHead[] = [
     ...axes.map((axis): ColumnHead => (isName(axis) ? AXIS_TITLES[axis] : [AXIS_TITLES[axis]])),
-    ...LINES.map(({ name }): ColumnHead => [name]),
+    ...measures.map(({ name }): ColumnHead => [name]),
     ...(hasOprf ? [['OPRF'] as const] : []),
     ['Messages'],
     ['Rounds'],
@@ -176,9 +211,9 @@ function rowsTable(
     const settings = axes.map((axis) =>
       isName(axis)
         ? html`<td>${row[axis]}</td>`
-        : html`<td class="number" data-value="${row[axis]}">${settingValue(row, axis)}</td>`,
+        : html`<td class="number" data-value="${row[axis]}">${axisValue(row, axis)}</td>`,
     );
-    const sizes = LINES.map(({ key }) => (row[key] === null ? html`<td></td>` : bytesCell(row[key])));
+    const sizes = measures.map(({ key }) => (row[key] === null ? html`<td></td>` : bytesCell(row[key])));
     return html`<tr>${settings}${sizes}${hasOprf ? bytesCell(row.oprfBytes) : ''}${numberCell(row.messages)}${numberCell(row.rounds)}</tr>`;
   });
   return dataTable(heads, lines, caption, { isLong });

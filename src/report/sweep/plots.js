@@ -34,9 +34,9 @@ function bytesAxis([least, most]) {
   };
 }
 
-/** Returns an axis with ticks at the measured values. It is logarithmic if they are positive and span a factor of ten. */
-function settingAxis({ title, values, labels }) {
-  const isLogarithmic = values[0] > 0 && values.at(-1) >= 10 * values[0];
+/** Returns an axis with ticks at the measured values. Unless `isLinear`, it is logarithmic if they are positive and span a factor of ten. */
+function settingAxis({ title, values, labels, isLinear }) {
+  const isLogarithmic = !isLinear && values[0] > 0 && values.at(-1) >= 10 * values[0];
   const position = isLogarithmic ? Math.log : (value) => value;
   const span = position(values.at(-1)) - position(values[0]);
   return {

@@ -1,11 +1,16 @@
 // The names and sentences that the terminal summary and the page of a sweep have in common, and its CSV file.
 
 import {
-  BASELINES,
   type Baseline,
   type BreakEven,
+  baselinesOf,
   beats,
+  breakEvenEpochsOf,
   comparableRows,
+  hasLaterEpochs,
+  isNumeric,
+  runsOf,
+  runTotals,
   SWEEP_AXES,
   type SweepAxis,
   type SweepPoint,
@@ -13,12 +18,13 @@ import {
   type SweepRow,
 } from '../model/sweep.js';
 import { csvLine } from '../text/formats.js';
-import { counted, grouped } from '../text/numbers.js';
+import { byteSize, counted, grouped } from '../text/numbers.js';
 
 /** The name of each baseline within a sentence. */
 export const BASELINE_NAMES: Readonly<Record<Baseline, string>> = {
   naiveBytes: 'naive broadcast',
   naiveCompressedBytes: 'compressed broadcast',
+  naiveChangesBytes: 'a broadcast of changed rows',
   hubBytes: 'a trusted hub',
 };
 
@@ -26,15 +32,27 @@ export const BASELINE_NAMES: Readonly<Record<Baseline, string>> = {
 export const OPRF_NOTE =
   'Under the private profile, banks evaluate an oblivious pseudorandom function (OPRF) on every record before the first epoch. Concordat’s bytes include this traffic, and the column OPRF shows it alone. Later epochs need it only for changed records.';
 
+/** The caveat for a sweep that compares with a broadcast of changed rows. */
+export const CHANGES_NOTE =
+  'A broadcast of changed rows shows every record to every bank, and every bank must keep a copy of each other bank’s table. It gives no seal, and no agreement if a Byzantine bank sends different rows to different banks.';
+
 /** The order in which a sentence names all settings. */
-const READING_ORDER = ['banks', 'records', 'divergence', 'disputed', 'profile', 'adversary'] as const;
+const READING_ORDER = [
+  'banks',
+  'records',
+  'divergence',
+  'disputed',
+  'profile',
+  'statistics',
+  'adversary',
+] as const;
 
 /** Formats a share as a percentage with as many digits as it needs: `0.5%`. */
 const percentage = (share: number): string => `${Number((share * 100).toPrecision(12))}%`;
 
 /** Formats the value of one setting for a table. */
 export function settingValue(point: SweepPoint, axis: SweepAxis): string {
-  if (axis === 'profile' || axis === 'adversary') return point[axis];
+  if (!isNumeric(axis)) return point[axis];
   return axis === 'banks' || axis === 'records' ? grouped(point[axis]) : percentage(point[axis]);
 }
 
@@ -42,6 +60,7 @@ export function settingValue(point: SweepPoint, axis: SweepAxis): string {
 export function settingsInWords(point: SweepPoint, axes: readonly SweepAxis[]): string {
   const words: Readonly<Record<SweepAxis, string>> = {
     profile: `${point.profile} profile`,
+    statistics: point.statistics === 'none' ? 'no statistics' : 'with statistics',
     adversary: point.adversary === 'none' ? 'no adversary' : `adversary ${point.adversary}`,
     banks: counted(point.banks, 'bank'),
     records: counted(point.records, 'record'),
@@ -56,11 +75,13 @@ export const varyingAxes = (rows: readonly SweepRow[]): SweepAxis[] =>
   SWEEP_AXES.filter((axis) => rows.some((row) => row[axis] !== rows[0]![axis]));
 
 /** Describes the size of a sweep, and the settings that all its runs share. */
-export function gridInWords({ rows, seed }: SweepResult): string {
+export function gridInWords({ rows, seed, churn }: SweepResult): string {
   const varying = varyingAxes(rows);
   const fixed = READING_ORDER.filter((axis) => !varying.includes(axis));
   const settings = [settingsInWords(rows[0]!, fixed), `seed ${seed}`].filter(Boolean).join(', ');
-  return `${counted(rows.length, 'run')} of one epoch on generated payments: ${settings}.`;
+  const epochs = rows.reduce((most, { epoch }) => Math.max(most, epoch), 1);
+  const length = epochs === 1 ? 'one epoch' : `${counted(epochs, 'epoch')} with ${percentage(churn)} churn`;
+  return `${counted(runsOf(rows).length, 'run')} of ${length} on generated payments: ${settings}.`;
 }
 
 /** The comparison with one baseline over a whole sweep. */
@@ -71,21 +92,43 @@ export interface BaselineFinding {
   readonly breakEvens: readonly string[];
 }
 
-/** Compares the protocol with each baseline that was measured. */
+/** Compares the protocol with each baseline that was measured, by the sums over all epochs. */
 export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFinding[] {
   const varying = varyingAxes(rows);
-  return BASELINES.flatMap((baseline) => {
-    const compared = comparableRows(rows, baseline);
+  const totals = runTotals(rows);
+  const scope = hasLaterEpochs(rows) ? 'Over all epochs, ' : '';
+  return baselinesOf(rows).flatMap((baseline) => {
+    const compared = comparableRows(totals, baseline);
     if (compared.length === 0) return [];
     const wins = compared.filter((row) => beats(row, baseline)).length;
     const own = breakEvens.filter((each) => each.baseline === baseline);
-    const tally = `Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}.`;
+    const tally = `${scope}Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}.`;
+    // The break-even epochs are listed with each run, so the absence of other break-even points is not worth a sentence.
+    if (own.length === 0 && hasLaterEpochs(rows)) return { summary: tally, breakEvens: [] };
     return {
       summary:
         own.length === 0 ? `${tally} This grid contains no break-even point.` : `${tally} It breaks even:`,
       breakEvens: own.map((each) => breakEvenInWords(each, varying)),
     };
   });
+}
+
+/** Says when a run of several epochs has paid for itself, and whether a broadcast of changed rows wins its later epochs. */
+export function epochFindings(run: readonly SweepRow[]): string[] {
+  const sentences = breakEvenEpochsOf(run).map(({ baseline, epoch }) =>
+    epoch === null
+      ? `After ${counted(run.length, 'epoch')}, it has not paid for itself against ${BASELINE_NAMES[baseline]}.`
+      : `From epoch ${grouped(epoch)}, it has paid for itself against ${BASELINE_NAMES[baseline]}.`,
+  );
+  if (sentences.length === 0) return [];
+  const later = run.slice(1);
+  const losses = later.filter((row) => row.naiveChangesBytes < row.bytes).length;
+  const mean = (key: 'bytes' | 'naiveChangesBytes'): string =>
+    byteSize(Math.round(later.reduce((sum, row) => sum + row[key], 0) / later.length));
+  return [
+    ...sentences,
+    `A broadcast of changed rows is cheaper in ${grouped(losses)} of ${counted(later.length, 'later epoch')}. On average it sends ${mean('naiveChangesBytes')} in them, and Concordat ${mean('bytes')}.`,
+  ];
 }
 
 function breakEvenInWords({ axis, wins, loses }: BreakEven, varying: readonly SweepAxis[]): string {
@@ -101,7 +144,7 @@ function breakEvenInWords({ axis, wins, loses }: BreakEven, varying: readonly Sw
 
 /** Describes a run that reached no agreement or violated a guarantee. */
 export const failureInWords = (row: SweepRow): string =>
-  `${settingsInWords(row, READING_ORDER)}: ${row.violations[0] ?? 'agreement was not reached'}`;
+  `${settingsInWords(row, READING_ORDER)}, epoch ${row.epoch}: ${row.violations[0] ?? 'agreement was not reached'}`;
 
 const CSV_COLUMNS = [
   'banks',
@@ -119,10 +162,16 @@ const CSV_COLUMNS = [
   'disputed',
   'profile',
   'adversary',
+  'violations',
+  'statistics',
+  'epoch',
+  'naiveChangesBytes',
 ] as const;
 
 /** Returns the rows as CSV. The columns are named as in the JSON, and `violations` is their number. */
 export function sweepCsv({ rows }: SweepResult): string {
-  const lines = rows.map((row) => [...CSV_COLUMNS.map((column) => row[column] ?? ''), row.violations.length]);
-  return [[...CSV_COLUMNS, 'violations'], ...lines].map((cells) => csvLine(cells.map(String))).join('');
+  const lines = rows.map((row) =>
+    CSV_COLUMNS.map((column) => (column === 'violations' ? row.violations.length : (row[column] ?? ''))),
+  );
+  return [CSV_COLUMNS, ...lines].map((cells) => csvLine(cells.map(String))).join('');
 }

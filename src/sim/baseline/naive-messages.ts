@@ -60,12 +60,17 @@ export class NaiveMessages {
   recordMessages(dataset: Dataset): readonly Uint8Array[] {
     const known = this.#chunks.get(dataset);
     if (known) return known;
-    const parts = split(dataset.entries.map((entry) => entry.bytes));
-    const encoded = parts.map((records, chunk) =>
-      this.#encode({ type: 'records', chunk, chunks: parts.length, records }),
-    );
+    const encoded = this.listMessages(dataset.entries.map((entry) => entry.bytes));
     this.#chunks.set(dataset, encoded);
     return encoded;
+  }
+
+  /** Returns a list of records or key digests in messages of at most about 1 MiB. */
+  listMessages(items: readonly Uint8Array[]): Uint8Array[] {
+    const parts = split(items);
+    return parts.map((records, chunk) =>
+      this.#encode({ type: 'records', chunk, chunks: parts.length, records }),
+    );
   }
 
   /** Encodes the 32-byte digest of a union. */

@@ -114,7 +114,7 @@ export async function planOnGeneratedData(
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const { records, divergence, disputed, noise } = checkDataOptions(options, banks);
-  const changing = options.change === undefined ? {} : { change: share('change', options.change) };
+  const changing = options.change === undefined ? {} : { change: shareOption('change', options.change) };
   const network = networkOf(options, banks);
 
   const random = new Random(seed);
@@ -178,9 +178,9 @@ export async function simulationReport({
  */
 export function checkDataOptions(options: DataOptions, banks: number): Required<DataOptions> {
   const records = integerOption('records', options.records ?? 1000, 1, 10_000_000);
-  const divergence = share('divergence', options.divergence ?? 0.01);
-  const disputed = share('disputed', options.disputed ?? 0);
-  const noise = share('noise', options.noise ?? 0);
+  const divergence = shareOption('divergence', options.divergence ?? 0.01);
+  const disputed = shareOption('disputed', options.disputed ?? 0);
+  const noise = shareOption('noise', options.noise ?? 0);
   if (divergence + disputed > 1) optionError('disputed', 'and the divergence add up to more than 1');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   return { records, divergence, disputed, noise };
@@ -190,7 +190,11 @@ function bankName(index: number, banks: number): string {
   return `bank-${String(index + 1).padStart(String(banks).length, '0')}`;
 }
 
-function share(option: string, value: number): number {
+/**
+ * Returns the value of an option that is a share from 0 to 1.
+ * @throws `OPTION_INVALID`
+ */
+export function shareOption(option: string, value: number): number {
   if (typeof value !== 'number' || !(value >= 0 && value <= 1))
     optionError(option, `is ${value}, not a share from 0 to 1`);
   return value;

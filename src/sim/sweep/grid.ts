@@ -1,14 +1,19 @@
 // Turns the options of a sweep into its points, and refuses a grid that would take too long.
 
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
-import { PROFILES } from '../../consortium/manifest/parameters.js';
+import {
+  defaultStatistics,
+  PROFILES,
+  STATISTICS_MODES,
+  type StatisticsMode,
+} from '../../consortium/manifest/parameters.js';
 import { profileFault } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { SweepPoint } from '../../report/model/sweep.js';
 import { counted } from '../../report/text/numbers.js';
 import { type AdversaryName, resolveAdversary } from '../adversaries/adversaries.js';
-import { checkDataOptions } from '../simulate/generated-plan.js';
+import { checkDataOptions, shareOption } from '../simulate/generated-plan.js';
 import { booleanOption } from '../simulate/measured-consortium.js';
 
 /**
@@ -27,8 +32,17 @@ export interface SweepOptions {
   readonly disputed?: readonly number[];
   /** The privacy profiles; `['shared']` by default. */
   readonly profile?: readonly ('shared' | 'private')[];
+  /** The settings of the column statistics. By default they are on under `shared`, and off under `private`. */
+  readonly statistics?: readonly StatisticsMode[];
   /** The strategies; `['none']` by default. Each gets runs of its own, in which f banks follow it. */
   readonly adversary?: readonly (AdversaryName | 'none')[];
+  /** The number of consecutive epochs in each run; 1 by default. */
+  readonly epochs?: number;
+  /**
+   * The share of records that change from one epoch to the next; 0.01 by default. In each epoch, banks also fix their
+   * old errors and make new ones.
+   */
+  readonly churn?: number;
   /** Determines the data, the keys, the network and the adversaries' choices in every simulation; 1 by default. */
   readonly seed?: number;
   /** Runs the grid even if it is estimated to take more than ten minutes of processor time. */
@@ -37,10 +51,12 @@ export interface SweepOptions {
   readonly onProgress?: (done: number, total: number) => void;
 }
 
+/** The settings that all runs of a sweep share. */
+export type RunSettings = Required<Pick<SweepOptions, 'seed' | 'epochs' | 'churn'>>;
+
 /** The validated points of a sweep, in the order of its rows. */
-export interface Grid {
+export interface Grid extends RunSettings {
   readonly points: readonly SweepPoint[];
-  readonly seed: number;
 }
 
 const OPTIONS: Readonly<Record<keyof SweepOptions, true>> = {
@@ -49,7 +65,10 @@ const OPTIONS: Readonly<Record<keyof SweepOptions, true>> = {
   divergence: true,
   disputed: true,
   profile: true,
+  statistics: true,
   adversary: true,
+  epochs: true,
+  churn: true,
   seed: true,
   force: true,
   onProgress: true,
@@ -67,10 +86,14 @@ const MAX_POINTS = 100_000;
 export function planGrid(options: SweepOptions): Grid {
   expectKnownOptions(options, OPTIONS);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
+  const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
+  const churn = shareOption('churn', options.churn ?? 0.01);
+  const settings = { seed, epochs, churn };
   if (options.onProgress !== undefined && typeof options.onProgress !== 'function')
     optionError('onProgress', 'is not a function');
   const lists = {
     profile: listOption('profile', options.profile ?? (['shared'] as const)),
+    statistics: options.statistics === undefined ? [null] : listOption('statistics', options.statistics),
     adversary: listOption('adversary', options.adversary ?? ['none']),
     banks: ascending(listOption('banks', options.banks ?? [4, 7, 10])),
     records: ascending(listOption('records', options.records ?? [10, 100, 1000])),
@@ -84,33 +107,38 @@ export function planGrid(options: SweepOptions): Grid {
   }
   const points: SweepPoint[] = [];
   for (const profile of lists.profile)
-    for (const adversary of lists.adversary)
-      for (const banks of lists.banks)
-        for (const records of lists.records)
-          for (const divergence of lists.divergence)
-            for (const disputed of lists.disputed)
-              points.push({ banks, records, divergence, disputed, profile, adversary });
+    for (const statistics of lists.statistics.map((mode) => mode ?? defaultStatistics(profile)))
+      for (const adversary of lists.adversary)
+        for (const banks of lists.banks)
+          for (const records of lists.records)
+            for (const divergence of lists.divergence)
+              for (const disputed of lists.disputed)
+                points.push({ banks, records, divergence, disputed, profile, statistics, adversary });
   for (const point of points) checkPoint(point);
-  const seconds = points.reduce((sum, point) => sum + estimatedSeconds(point), 0);
+  const seconds = points.reduce((sum, point) => sum + estimatedSeconds(point, settings), 0);
   if (!booleanOption('force', options.force) && seconds > MAX_SECONDS)
     optionError(
       'force',
       `is needed for a grid this large: ${counted(count, 'run')} would take roughly ${roughly(seconds)} of processor time, and the limit is ${roughly(MAX_SECONDS)}`,
     );
-  return { points, seed };
+  return { points, ...settings };
 }
 
 /**
  * Estimates the processor time of one point. The terms were fitted to runs on a small virtual machine, and may be
  * off by a factor of three.
  */
-export function estimatedSeconds({ banks, records, divergence, disputed, profile }: SweepPoint): number {
+export function estimatedSeconds(
+  { banks, records, divergence, disputed, profile }: SweepPoint,
+  { epochs, churn }: RunSettings,
+): number {
   const signatures = 0.03 * banks + 0.006 * banks ** 2;
   const datasets = 5e-5 * banks * records;
   const differences = 1e-4 * banks * records * divergence;
   const disputes = 2e-4 * banks ** 2 * records * disputed;
   const oprf = profile === 'private' ? 1.5e-3 * banks ** 2 * records : 0;
-  return signatures + datasets + differences + disputes + oprf;
+  const changes = oprf * Math.min(1, churn + divergence + disputed);
+  return epochs * (signatures + datasets + differences + disputes) + oprf + (epochs - 1) * changes;
 }
 
 function checkPoint(point: SweepPoint): void {
@@ -119,6 +147,7 @@ function checkPoint(point: SweepPoint): void {
   checkDataOptions(point, banks);
   const fault = profileFault(choiceOption('profile', profile, PROFILES), maxFaults(banks));
   if (fault) optionError('profile', fault);
+  choiceOption('statistics', point.statistics, STATISTICS_MODES);
   if (adversary === 'none') return;
   if (typeof adversary !== 'string') optionError('adversary', 'must list names of built-in strategies');
   resolveAdversary(adversary);

@@ -1,10 +1,11 @@
 import type { BankKeys } from '../../protocol/local/consortium.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
-import { BaselineCounter } from '../baseline/baseline-counter.js';
+import { BaselineCounter, ChangesCounter } from '../baseline/baseline-counter.js';
 import { TruthCache } from '../datasets/generate.js';
 import { lowerBounds } from '../metrics/measure.js';
 import { planOnGeneratedData } from '../simulate/generated-plan.js';
-import { runConsortium } from '../simulate/measured-consortium.js';
+import { MeasuredConsortium } from '../simulate/measured-consortium.js';
+import type { RunSettings } from './grid.js';
 
 /**
  * Measures points of a sweep, and keeps what the next point can use again: the banks' keys, the generated table and
@@ -15,39 +16,62 @@ export class PointRunner {
   readonly #truths = new TruthCache();
   readonly #baselines = new BaselineCounter();
 
-  constructor(private readonly seed: number) {}
+  constructor(private readonly settings: RunSettings) {}
 
-  /** Runs one epoch under the invariant checker, and counts the baselines on the same datasets. */
-  async measure(point: SweepPoint): Promise<SweepRow> {
-    const { adversary, ...settings } = point;
+  /** Runs the epochs of a point under the invariant checker, and counts the baselines on the same datasets. */
+  async measure(point: SweepPoint): Promise<SweepRow[]> {
+    const { seed, epochs, churn } = this.settings;
+    const { adversary, ...options } = point;
     const adversaries = adversary === 'none' ? [] : [adversary];
-    const plan = await planOnGeneratedData({ ...settings, adversaries, seed: this.seed }, this.#truths);
-    const { report, last } = runConsortium({
+    const plan = await planOnGeneratedData(
+      { ...options, adversaries, seed, epochs, change: churn },
+      this.#truths,
+    );
+    const consortium = new MeasuredConsortium({
       ...plan,
       baseline: false,
       keyCache: this.#keys,
       // Recomputing the result is expensive, so it is kept for runs under attack.
       skipsRecomputation: adversary === 'none',
     });
-    const honest = [...last.datasets.keys()].filter((bank) => !plan.adversaries.has(bank));
-    const lowerBoundBytes = lowerBounds(last, honest).reduce<number>((sum, bytes) => sum + (bytes ?? 0), 0);
-    // As in `simulate`, a bank that sent nothing in the protocol is silent in the baselines too.
-    const sent = last.datasets
-      .filter((_, bank) => last.traffic.sent[bank]!.messages > 0)
-      .map((dataset) => dataset.oprf?.plain ?? dataset);
-    const { naiveBytes, naiveCompressedBytes, uploadBytes } = this.#baselines.count(sent, point.banks);
-    return {
-      ...point,
-      agreement: report.agreement,
-      violations: report.violations,
-      bytes: report.bytes.total,
-      messages: report.messages.total,
-      rounds: report.rounds,
-      oprfBytes: report.oprf?.bytes ?? 0,
-      naiveBytes,
-      naiveCompressedBytes,
-      hubBytes: uploadBytes === null ? null : uploadBytes + lowerBoundBytes,
-      lowerBoundBytes,
-    };
+    const changes = new ChangesCounter();
+    const rows: SweepRow[] = [];
+    let earlierViolations = 0;
+    for (const banks of plan.epochs) {
+      const record = consortium.runEpoch(banks);
+      const { report } = consortium.finish();
+      const honest = [...banks.keys()].filter((bank) => !plan.adversaries.has(bank));
+      const lowerBoundBytes = lowerBounds(record, honest).reduce<number>(
+        (sum, bytes) => sum + (bytes ?? 0),
+        0,
+      );
+      // As in `simulate`, a bank that sent nothing in the protocol is silent in the baselines too.
+      const sent = record.datasets.map((dataset, bank) =>
+        record.traffic.sent[bank]!.messages > 0 ? (dataset.oprf?.plain ?? dataset) : null,
+      );
+      const { naiveBytes, naiveCompressedBytes, uploadBytes } = this.#baselines.count(
+        sent.filter((dataset) => dataset !== null),
+        point.banks,
+      );
+      const oprfBytes = report.oprf?.bytes ?? 0;
+      rows.push({
+        ...point,
+        epoch: rows.length + 1,
+        agreement: report.agreement,
+        violations: report.violations.slice(earlierViolations),
+        bytes: report.bytes.total + oprfBytes,
+        messages: report.messages.total,
+        rounds: report.rounds,
+        oprfBytes,
+        naiveBytes,
+        naiveCompressedBytes,
+        naiveChangesBytes: changes.count(sent, naiveBytes),
+        hubBytes: uploadBytes === null ? null : uploadBytes + lowerBoundBytes,
+        lowerBoundBytes,
+      });
+      earlierViolations = report.violations.length;
+      if (!record.complete || !report.agreement) break;
+    }
+    return rows;
   }
 }

@@ -4,10 +4,11 @@ import { planGrid, type SweepOptions } from './grid.js';
 import { PointRunner } from './point-runner.js';
 
 /**
- * Simulates one epoch for every combination of the given settings, and compares its bytes with naive broadcast,
- * compressed broadcast, a trusted hub and the lower bound. The result names the break-even points within the grid.
+ * Simulates one or more epochs for every combination of the given settings, and compares the bytes with naive broadcast,
+ * compressed broadcast, a broadcast of changed rows, a trusted hub and the lower bound. The result names the break-even
+ * points within the grid, and the epoch in which each run has paid for itself.
  *
- * Each row has the figures that {@link simulate} reports for the same settings and seed. Every run is checked
+ * Each row has the figures of {@link simulate} for the same settings and seed, but `bytes` includes the OPRF. Every run is checked
  * for agreement, integrity and termination. Runs with an adversary get all checks of `simulate`, which also recompute
  * the result from the records. The runs occupy the calling thread one after another; the command `concordat sweep`
  * spreads them over all cores.
@@ -25,9 +26,9 @@ import { PointRunner } from './point-runner.js';
  * @stable
  */
 export async function sweep(options: SweepOptions = {}): Promise<SweepResult> {
-  const { points, seed } = planGrid(options);
-  const runner = new PointRunner(seed);
-  const rows: SweepRow[] = [];
+  const { points, ...settings } = planGrid(options);
+  const runner = new PointRunner(settings);
+  const rows: SweepRow[][] = [];
   let done = 0;
   options.onProgress?.(done, points.length);
   // Points with the same number of records follow each other, because they share the generated table.
@@ -35,5 +36,5 @@ export async function sweep(options: SweepOptions = {}): Promise<SweepResult> {
     rows[index] = await runner.measure(point);
     options.onProgress?.(++done, points.length);
   }
-  return sweepResult(seed, rows);
+  return sweepResult(settings, rows.flat());
 }

@@ -25,6 +25,10 @@ describe('the grid of a sweep', () => {
     [{ banks: [3], profile: ['private'] }, 'private protects nothing'],
     [{ banks: [3, 4], adversary: ['silent'] }, 'silent needs at least 4 banks'],
     [{ adversary: ['nobody'] }, 'unknown adversary "nobody"'],
+    [{ epochs: 0 }, 'epochs is 0'],
+    [{ churn: 2 }, 'churn is 2, not a share'],
+    [{ statistics: ['all'] }, 'statistics is "all"'],
+    [{ epochs: 10_000 }, 'force is needed'],
     [{ bank: [4] }, 'bank is not an option'],
     [{ records: many, divergence: many.map((i) => i / 400), force: true }, '480,000 runs'],
   ])('refuses bad options (%#)', (options, message) => {

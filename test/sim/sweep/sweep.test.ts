@@ -1,21 +1,44 @@
 import { describe, expect, it } from 'vitest';
-import { type AdversaryName, type SweepOptions, simulate, sweep } from '../../../src/sim/index.js';
+import { ChangesCounter } from '../../../src/sim/baseline/baseline-counter.js';
+import {
+  type AdversaryName,
+  generateDatasets,
+  type SweepOptions,
+  simulate,
+  sweep,
+} from '../../../src/sim/index.js';
+
+const EMPTY_LIST_BYTES = 10;
+/** The bytes of an empty list of changes and of the result's digest. */
+const UNCHANGED_BYTES = EMPTY_LIST_BYTES + 37;
 
 describe('sweep', () => {
   it.each<SweepOptions>([
     { banks: [4, 5], records: [40], divergence: [0, 0.2], seed: 3 },
     { banks: [4], records: [30], disputed: [0.1], adversary: ['silent', 'falsify', 'equivocate'] },
-    { banks: [4], records: [5], divergence: [0.4], profile: ['private'] },
+    { banks: [4], records: [5], divergence: [0.4], profile: ['private'], epochs: 2, churn: 0.4 },
+    { banks: [4], records: [20], statistics: ['on', 'none'] },
   ])('has the figures of simulate at every point of %j', async (options) => {
-    const { rows, seed } = await sweep(options);
+    const { rows, seed, churn } = await sweep(options);
     for (const row of rows) {
-      const { banks, records, divergence, disputed, profile, adversary } = row;
+      const { banks, records, divergence, disputed, profile, statistics, adversary, epoch } = row;
       const adversaries = adversary === 'none' ? [] : [adversary as AdversaryName];
-      const { report } = await simulate({ banks, records, divergence, disputed, profile, adversaries, seed });
+      const { report } = await simulate({
+        banks,
+        records,
+        divergence,
+        disputed,
+        profile,
+        statistics,
+        adversaries,
+        seed,
+        epochs: epoch,
+        change: churn,
+      });
       expect(row).toMatchObject({
         agreement: true,
         violations: [],
-        bytes: report.bytes.total,
+        bytes: report.bytes.total + (report.oprf?.bytes ?? 0),
         messages: report.messages.total,
         rounds: report.rounds,
         oprfBytes: report.oprf?.bytes ?? 0,
@@ -24,6 +47,22 @@ describe('sweep', () => {
         lowerBoundBytes: report.lowerBoundBytes,
       });
     }
+  });
+
+  it.each([0, 1])('counts a broadcast of changed rows at a churn of %i', async (churn) => {
+    const { rows } = await sweep({ banks: [4], records: [20], divergence: [0], epochs: 2, churn });
+    expect(rows.map(({ epoch }) => epoch)).toEqual([1, 2]);
+    expect(rows[0]!.naiveChangesBytes).toBe(rows[0]!.naiveBytes);
+    expect(rows[1]!.naiveChangesBytes).toBe(churn === 1 ? rows[1]!.naiveBytes : 12 * UNCHANGED_BYTES);
+  });
+
+  it('counts removed keys, and the changes that a silent bank has missed', () => {
+    const { truth } = generateDatasets({ banks: ['a', 'b'], records: 5 });
+    const shorter = truth.subset(truth.rows.slice(1));
+    const counter = new ChangesCounter();
+    counter.count([truth, truth], 0);
+    expect(counter.count([truth, null], 0)).toBe(UNCHANGED_BYTES);
+    expect(counter.count([null, shorter], 0)).toBe(UNCHANGED_BYTES + EMPTY_LIST_BYTES + 1 + 32);
   });
 
   it('counts one compressed upload for each bank and the corrections as the bytes of the hub', async () => {
