@@ -43,7 +43,7 @@ const page = `<!doctype html>
 </head>
 <body>${BODY.markup}
 <footer><details><summary>Software in this page, and its licences</summary>${[ROOT, ...[...packages].sort()].map(licenceOf).map(preformatted).join('')}</details></footer>
-<script type="text/plain" id="simulator">${worker}</script>
+<script type="text/plain" id="simulator">${gzipSync(worker, { level: 9 }).toString('base64')}</script>
 <script>${main}</script>
 </body>
 </html>

@@ -1,5 +1,6 @@
 // The script of the playground page. The URL fragment alone decides what is run; the form and the gallery
 // only write it.
+import { gunzipSync } from 'fflate';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { counted, duration } from '../../../src/report/text/numbers.js';
 import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
@@ -10,7 +11,9 @@ import { load } from './player.js';
 const form = $('form');
 const fields = form.elements;
 const cards = [...document.querySelectorAll('.gallery a')];
-const source = URL.createObjectURL(new Blob([$('#simulator').textContent], { type: 'text/javascript' }));
+// The simulator is embedded compressed, because it is the largest part of the installed package.
+const compressed = Uint8Array.from(atob($('#simulator').textContent), (byte) => byte.charCodeAt(0));
+const source = URL.createObjectURL(new Blob([gunzipSync(compressed)], { type: 'text/javascript' }));
 const traces = new Map();
 let worker = null;
 let isBusy = false;
