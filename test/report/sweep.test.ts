@@ -82,7 +82,7 @@ describe('a sweep over epochs', () => {
     const lines = sweepLines(result, plain);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     for (const text of [lines.join(' ').replaceAll(/ +/g, ' '), sweepPage(result, '')]) {
-      expect(text).toContain('From epoch 3, it has paid for itself against naive broadcast');
+      expect(text).toContain('From epoch 3, Concordat has paid for itself against naive broadcast');
       expect(text).toContain('cheaper in 3 of 3 later epochs');
       expect(text).toContain('It gives no seal');
     }

@@ -149,7 +149,8 @@ function plotsAlong(
   const others = varyingAxes(rows).filter((other) => other !== axis);
   const runs = runsOf(rows);
   const all = axis === 'epoch' ? runs.map(cumulative) : seriesAlong(runTotals(rows), axis);
-  const lines = linesOf(rows);
+  // The lower bound lies so far below the other lines that it would hide where they cross.
+  const lines = linesOf(rows).filter(({ key }) => axis !== 'epoch' || key !== 'lowerBoundBytes');
   const title = `${hasLaterEpochs(rows) ? 'Cumulative bytes' : 'Bytes'} by ${AXIS_TITLES[axis].toLowerCase()}`;
   // All plots of a section have the same vertical scale, so that they can be compared.
   const values = all

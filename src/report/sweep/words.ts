@@ -117,8 +117,8 @@ export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFin
 export function epochFindings(run: readonly SweepRow[]): string[] {
   const sentences = breakEvenEpochsOf(run).map(({ baseline, epoch }) =>
     epoch === null
-      ? `After ${counted(run.length, 'epoch')}, it has not paid for itself against ${BASELINE_NAMES[baseline]}.`
-      : `From epoch ${grouped(epoch)}, it has paid for itself against ${BASELINE_NAMES[baseline]}.`,
+      ? `After ${counted(run.length, 'epoch')}, Concordat has not paid for itself against ${BASELINE_NAMES[baseline]}.`
+      : `From epoch ${grouped(epoch)}, Concordat has paid for itself against ${BASELINE_NAMES[baseline]}.`,
   );
   if (sentences.length === 0) return [];
   const later = run.slice(1);
