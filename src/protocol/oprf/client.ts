@@ -1,5 +1,5 @@
 import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
-import { copyBytes, expectAnyBytes, expectBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { copyBytes, expectAnyBytes, expectBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
@@ -9,9 +9,11 @@ import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
 import {
   batchId,
+  isFromClient,
   OPRF_BATCH_SIZE,
   type OprfAnswer,
   type OprfRefusal,
+  type OprfReply,
   openOprfMessage,
   signOprfMessage,
 } from './messages.js';
@@ -88,8 +90,14 @@ class PendingBatch {
    * The servers whose budget covers no more of this batch, each with the time of its renewal in milliseconds.
    */
   readonly short = new Map<number, number>();
-  /** The servers that have been asked since the last tick. */
+  /** The servers that have been sent a request or a progress report since the last tick. */
   readonly asked = new Set<number>();
+  /** The servers that are to evaluate the batch. The others get a progress report. The set only grows. */
+  readonly chosen = new Set<number>();
+  /** The servers that have refused the batch, or evaluated only a part of it. */
+  readonly declined = new Set<number>();
+  /** The servers that have charged the whole batch for a progress report. */
+  readonly acknowledged = new Set<number>();
   /** The batch's sequence number at each server. */
   readonly sequences = new Map<number, number>();
 
@@ -129,11 +137,13 @@ const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
 /**
  * The client's state for one server, based on that server's replies. It affects only the requests to that
- * server, so a Byzantine server cannot disturb those to others.
+ * server, and whether another is asked in its place.
  */
 class ServerState {
   /** True if there is evidence against the server. */
   isFaulty = false;
+  /** False from a timeout, a refusal or a partial answer until the server next grants a whole batch. */
+  isResponsive = true;
   /** The number of elements in each unanswered request, by batch id. */
   readonly awaited = new Map<string, number>();
   /** The period that the server wants in requests, if it differs from the client's. */
@@ -152,7 +162,7 @@ class ServerState {
    * Records the budget that a reply reports. Replies can be reordered, so within a period the lowest figure
    * is the latest.
    */
-  onReply({ periodEnd, left }: OprfAnswer | OprfRefusal): void {
+  onReply({ periodEnd, left }: OprfReply): void {
     if (
       periodEnd > this.#reported.periodEnd ||
       (periodEnd === this.#reported.periodEnd && left < this.#reported.left)
@@ -184,12 +194,14 @@ class ServerState {
   tick(open: ReadonlySet<string | undefined>): void {
     this.#corrections = 0;
     for (const id of this.awaited.keys()) if (!open.has(id)) this.awaited.delete(id);
+    if (this.awaited.size > 0) this.isResponsive = false;
   }
 }
 
 /**
  * The client of the threshold OPRF. It obtains OPRF outputs from any 2f + 1 servers, which learn only the
- * number of inputs.
+ * number of inputs. It asks only that many, and others after a refusal or a timeout. A server that is not asked gets a
+ * progress report, so all servers charge for the same batches in the same order, and any of them can step in.
  *
  * It is a state machine without IO or a clock. The budget is spent on inputs in the order in which they were
  * requested. Nothing is persisted, because the same inputs give the same requests, which servers answer again
@@ -296,8 +308,8 @@ export class OprfClient {
   }
 
   /**
-   * Retries after a timeout: repeats the unanswered requests, free of charge, and uses answers that cover
-   * only part of a batch.
+   * Retries after a timeout: asks all servers for the unfinished batches, at no further charge, and uses answers
+   * that cover only part of a batch.
    */
   tick(): OprfEffect[] {
     const open = new Set(this.#batches.map((pending) => pending.request?.id));
@@ -317,10 +329,13 @@ export class OprfClient {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
-    if (body.type === 'request' || body.server !== from || body.client !== bank)
+    if (isFromClient(body) || body.server !== from || body.client !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
     const state = this.#servers[from]!;
     const id = toHex(body.batch);
+    // A request has replaced the progress report, so the reply to that request is still awaited.
+    const isChosen = this.#batches.some(({ request, chosen }) => request?.id === id && chosen.has(from));
+    if (body.type === 'acknowledgement' && isChosen) return [];
     // Only one reply per request counts. Otherwise a server could send ever longer answers, each of which
     // costs a job.
     if (!state.awaited.delete(id)) return [];
@@ -328,7 +343,8 @@ export class OprfClient {
     for (const pending of this.#batches) {
       if (pending.request?.id !== id) continue;
       if (body.type === 'answer') this.#takeAnswer(pending, body, copyBytes(message));
-      else this.#takeRefusal(pending, body);
+      else if (body.type === 'refusal') this.#takeRefusal(pending, body);
+      else this.#takeAcknowledgement(pending, body);
     }
     return this.#advance();
   }
@@ -366,6 +382,15 @@ export class OprfClient {
     if (!fits || proof.length !== PROOF_LENGTH) this.#accuse(pending, signed);
     else if (count > pending.covered(server)) pending.answers.set(server, signed);
     if (count < pending.cost && left === 0) this.#noteShort(pending, server, periodEnd);
+    if (count < pending.cost) this.#noteDeclined(pending, server);
+    else this.#servers[server]!.isResponsive = true;
+  }
+
+  #takeAcknowledgement(pending: PendingBatch, { server, left }: OprfReply): void {
+    // A server with nothing left may have charged only a part, and the rest comes before any later batch.
+    if (left === 0) return;
+    pending.acknowledged.add(server);
+    this.#servers[server]!.isResponsive = true;
   }
 
   #takeRefusal(pending: PendingBatch, refusal: OprfRefusal): void {
@@ -374,6 +399,12 @@ export class OprfClient {
     if (reason === 'budget') this.#noteShort(pending, server, periodEnd);
     if (reason === 'stale') pending.sequences.delete(server);
     if (this.#servers[server]!.correct(refusal)) pending.asked.delete(server);
+    else this.#noteDeclined(pending, server);
+  }
+
+  #noteDeclined(pending: PendingBatch, server: number): void {
+    pending.declined.add(server);
+    this.#servers[server]!.isResponsive = false;
   }
 
   /**
@@ -439,6 +470,7 @@ export class OprfClient {
     while (this.#batches[0]?.isDone) this.#batches.shift();
     while (this.#batches.length < WINDOW && this.#queue.length > 0) this.#beginBatch();
     for (const pending of this.#batches) if (!pending.isDone && !pending.isWorking) this.#combine(pending);
+    for (const pending of this.#batches) this.#chooseServers(pending);
     for (const [server, state] of this.#servers.entries())
       if (!state.isFaulty) this.#sendRequests(server, state);
     return this.#effects.splice(0);
@@ -498,14 +530,49 @@ export class OprfClient {
   }
 
   /**
-   * Sends a server the requests that are due. A batch is sent while earlier ones are in flight only if the
-   * budget covers them all. Otherwise servers that receive them in different orders would spend their last
+   * Chooses servers for a batch until 2f + 1 of them can be expected to evaluate it. It chooses all if there are not
+   * that many, and after a timeout, so that f silent servers cannot cost a batch one timeout each.
+   */
+  #chooseServers(pending: PendingBatch): void {
+    const { request, chosen, declined } = pending;
+    if (!request || pending.isDone) return;
+    const isExpected = (server: number): boolean => {
+      const { isFaulty, isResponsive } = this.#servers[server]!;
+      if (pending.covered(server) === pending.cost) return true;
+      return !isFaulty && isResponsive && !declined.has(server);
+    };
+    const missing = Math.max(0, this.#terms.commitments.length - [...chosen].filter(isExpected).length);
+    const others = this.#preferenceFor(request.id).filter((server) => !chosen.has(server));
+    const candidates = others.filter(isExpected);
+    const needsAll = pending.isOverdue || candidates.length < missing;
+    for (const server of needsAll ? others : candidates.slice(0, missing)) {
+      chosen.add(server);
+      pending.asked.delete(server);
+      pending.acknowledged.delete(server);
+    }
+  }
+
+  /**
+   * Orders the servers for a batch. The bank's own comes first, because it costs no bytes. The batch's id rotates the
+   * others, which spreads the load, and leads a restarted client to the servers that have its answers.
+   */
+  #preferenceFor(id: string): number[] {
+    const { bank } = this.#party;
+    const peers = [...this.#servers.keys()].filter((server) => server !== bank);
+    const offset = Number.parseInt(id.slice(0, 8), 16);
+    return [bank, ...peers.map((_, i) => peers[(offset + i) % peers.length]!)];
+  }
+
+  /**
+   * Sends a server the requests and progress reports that are due. A batch is sent while earlier ones are in flight only if
+   * the budget covers them all. Otherwise servers that receive them in different orders would spend their last
    * budget on different inputs, and none would get a quorum.
    */
   #sendRequests(server: number, state: ServerState): void {
     let isFirst = true;
     for (const pending of this.#batches) {
       if (pending.isDone || pending.covered(server) === pending.cost) continue;
+      if (pending.acknowledged.has(server)) continue;
       if (!pending.request) return;
       const { id, blinded } = pending.request;
       const maySend =
@@ -521,7 +588,10 @@ export class OprfClient {
           periodEnd: state.wantedPeriodEnd ?? this.#periodEnd,
           version: this.#terms.version,
         };
-        const bytes = signOprfMessage(this.#party, { type: 'request', ...header, sequence, blinded });
+        const content = pending.chosen.has(server)
+          ? ({ type: 'request', blinded } as const)
+          : ({ type: 'progress', batch: fromHex(id), count: pending.cost } as const);
+        const bytes = signOprfMessage(this.#party, { ...header, sequence, ...content });
         this.#effects.push({ type: 'send', to: server, bytes });
       }
       if (!state.awaited.has(id)) return;

@@ -65,7 +65,19 @@ export interface OprfRequest extends MessageHeader {
   readonly blinded: Uint8Array;
 }
 
-interface Reply extends MessageHeader {
+/**
+ * A progress report, which a server gets in place of a request if others evaluate the batch. It is charged like the
+ * request, because the start barrier waits only for work that a bank has paid for. The request is then free.
+ */
+export interface OprfProgress extends Omit<OprfRequest, 'blinded'> {
+  /** The {@link batchId} of the elements. */
+  readonly batch: Uint8Array;
+  /** The number of elements. */
+  readonly count: number;
+}
+
+/** The fields of every reply. The acknowledgement of a progress report has no others. */
+export interface OprfReply extends MessageHeader {
   /** The {@link batchId} of the request's elements. */
   readonly batch: Uint8Array;
   /** The number of evaluations that the server would still grant the client in this period. */
@@ -73,10 +85,10 @@ interface Reply extends MessageHeader {
 }
 
 /** A reply with the evaluation of all elements, or of as many leading ones as the budget covers. */
-export interface OprfAnswer extends Reply, Evaluation {}
+export interface OprfAnswer extends OprfReply, Evaluation {}
 
 /** A reply without an evaluation. */
-export interface OprfRefusal extends Reply {
+export interface OprfRefusal extends OprfReply {
   readonly reason: OprfRefusalReason;
   /** The highest sequence number that the server has accepted from the client. */
   readonly sequence: number;
@@ -86,7 +98,16 @@ export interface OprfRefusal extends Reply {
 export type OprfMessageBody =
   | ({ readonly type: 'request' } & OprfRequest)
   | ({ readonly type: 'answer' } & OprfAnswer)
-  | ({ readonly type: 'refusal' } & OprfRefusal);
+  | ({ readonly type: 'refusal' } & OprfRefusal)
+  | ({ readonly type: 'progress' } & OprfProgress)
+  | ({ readonly type: 'acknowledgement' } & OprfReply);
+
+/** A message from a client, for which the server charges. */
+export type OprfClientMessage = Extract<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
+
+/** Returns whether a message is a request or a progress report. */
+export const isFromClient = (body: OprfMessageBody): body is OprfClientMessage =>
+  body.type === 'request' || body.type === 'progress';
 
 /** The encoding of a batch's elements. It does not validate them. */
 export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
@@ -105,7 +126,16 @@ const bodyCodec: Codec<OprfMessageBody> = union({
     proof: bytes(PROOF_LENGTH, 'proof'),
   }),
   refusal: struct<OprfRefusal>({ ...replyFields, reason: oneOf(OPRF_REFUSALS), sequence: varint }),
+  progress: struct<OprfProgress>({
+    ...headerFields,
+    sequence: varint,
+    batch: fixed(32, 'batch'),
+    count: u16,
+  }),
+  acknowledgement: struct<OprfReply>(replyFields),
 });
+/** The first bytes of a request and of a progress report: their positions in `bodyCodec`. */
+const CLIENT_TAGS = [0, 3];
 
 /** The wire encoding of a signed message. */
 export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8Array }>({
@@ -117,12 +147,18 @@ export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8
  * Returns whether a message is for a bank's `OprfServer` rather than its `OprfClient`. It does not validate
  * the message.
  */
-export const isOprfRequest = (message: Uint8Array): boolean => message[0] === 0;
+export const isOprfRequest = (message: Uint8Array): boolean => CLIENT_TAGS.includes(message[0]!);
 
 /**
  * Returns the id of a batch of blinded elements, which is the same in every period and under every manifest.
  */
 export const batchId = (blinded: Uint8Array): Uint8Array => hash('tag-message', blinded);
+
+/** Returns the id and the number of elements of the batch that a client's message names. */
+export const batchOf = (body: OprfClientMessage): Pick<OprfProgress, 'batch' | 'count'> =>
+  body.type === 'progress'
+    ? body
+    : { batch: batchId(body.blinded), count: body.blinded.length / ELEMENT_LENGTH };
 
 const digestOf = (manifest: Manifest, body: OprfMessageBody): Uint8Array =>
   hash('tag-message', manifest.consortiumId, encode(bodyCodec, body));
@@ -147,6 +183,6 @@ export function openOprfMessage(
   const signed = unlessRefused(() => decode(oprfMessageCodec, message));
   if (!signed) return null;
   const { body, signature } = signed;
-  const sender = manifest.banks[body.type === 'request' ? body.client : body.server];
+  const sender = manifest.banks[isFromClient(body) ? body.client : body.server];
   return sender && identity.verify(sender.identity, digestOf(manifest, body), signature) ? body : null;
 }

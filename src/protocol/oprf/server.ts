@@ -7,9 +7,11 @@ import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { BudgetCounts, type ChargedBatch, type OprfCountsSource } from './budget-counts.js';
 import type { OprfEffect, OprfJobResult } from './effects.js';
 import {
-  batchId,
+  batchOf,
+  isFromClient,
+  type OprfClientMessage,
+  type OprfProgress,
   type OprfRefusalReason,
-  type OprfRequest,
   openOprfMessage,
   signOprfMessage,
 } from './messages.js';
@@ -123,7 +125,7 @@ export class OprfServer {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
-    if (body.type !== 'request' || body.client !== from || body.server !== bank)
+    if (!isFromClient(body) || body.client !== from || body.server !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
     return this.#admit(body);
   }
@@ -149,15 +151,17 @@ export class OprfServer {
     eraseBytes(this.#share);
   }
 
-  #admit({ client, version, periodEnd, sequence, blinded }: OprfRequest): OprfEffect[] {
-    const batch = batchId(blinded);
+  #admit(body: OprfClientMessage): OprfEffect[] {
+    const { client, version, periodEnd, sequence } = body;
+    const { batch, count } = batchOf(body);
     const refuse = (reason: OprfRefusalReason) => this.#refuse(client, batch, reason);
-    const count = blinded.length / ELEMENT_LENGTH;
     if (version !== this.#terms.version) return refuse('key');
     if (periodEnd !== this.#counts.periodEnd) return refuse('period');
     if (count === 0 || !Number.isInteger(count)) return refuse('malformed');
     const known = this.#counts.find(client, batch);
     if (!known && sequence <= this.#counts.accounts[client]!.floor) return refuse('stale');
+    // A client that overstated a batch in a progress report would otherwise get the difference back.
+    if (known && count < known.paid) return refuse('malformed');
     const due = Math.min(count - (known?.paid ?? 0), this.#counts.left(client));
     if (!known && due === 0) return refuse('budget');
 
@@ -167,15 +171,27 @@ export class OprfServer {
       this.#counts.charge(client, batch, sequence, 0);
     }
     if (running.some((job) => job.charged === known)) return [];
+    if (body.type === 'progress') return this.#acknowledge(body, due);
     if (known && due === 0 && this.#evaluations.has(known)) return this.#answer(client, known);
     if (running.length >= MAX_JOBS) return refuse('busy');
 
     const charged = this.#counts.charge(client, batch, sequence, due);
     const id = this.#nextJob++;
     this.#jobs.set(id, { client, charged });
-    const paidFor = copyBytes(blinded.subarray(0, ELEMENT_LENGTH * charged.paid));
+    const paidFor = copyBytes(body.blinded.subarray(0, ELEMENT_LENGTH * charged.paid));
     const job = { type: 'evaluate', share: this.#share, blinded: paidFor } as const;
     return [this.#persist(), { type: 'job', id, job }];
+  }
+
+  /** Charges `due` elements of a batch that other servers evaluate. */
+  #acknowledge({ client, batch, sequence }: OprfProgress, due: number): OprfEffect[] {
+    const reported = this.#counts.charge(client, copyBytes(batch), sequence, due);
+    const body = { type: 'acknowledgement', ...this.#replyHeader(client, batch) } as const;
+    const reply = { type: 'send', to: client, bytes: signOprfMessage(this.#party, body) } as const;
+    if (due === 0) return [reply];
+    // An earlier evaluation covers fewer elements than are now paid for.
+    this.#evaluations.delete(reported);
+    return [this.#persist(), reply];
   }
 
   #persist(): OprfEffect {

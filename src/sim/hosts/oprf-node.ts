@@ -6,7 +6,7 @@ import { type MessageInput, messageInput, type TimerInput } from '../../host/hos
 import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
-import { isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
+import { isFromClient, isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import { OprfServer } from '../../protocol/oprf/server.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
@@ -100,7 +100,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
     const { from, bytes, isSpoofed } = input;
     const received = oprfBodyOf(bytes);
     checker.onDeliver(from, party.bank, bytes);
-    if (received?.type === 'request' && !isSpoofed) checker.onRequest(from, party.bank, received);
+    if (received && isFromClient(received) && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
     return this.#stepOf(this.#runJobs(machine, machine.receive(from, bytes)), received);
   }

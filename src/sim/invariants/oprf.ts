@@ -10,7 +10,13 @@ import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/vopr
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
 import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
-import { type OprfRequest, oprfMessageCodec } from '../../protocol/oprf/messages.js';
+import {
+  batchId,
+  batchOf,
+  type OprfClientMessage,
+  type OprfRequest,
+  oprfMessageCodec,
+} from '../../protocol/oprf/messages.js';
 import type { Alarm } from './facts.js';
 
 /** The facts about the OPRF key that the checker takes as given. */
@@ -30,8 +36,8 @@ class EvaluationCounter {
   readonly batches = new Map<string, number>();
   readonly #periods = new Map<number, number>();
 
-  add(period: number, blinded: Uint8Array, count: number): number {
-    const batch = toHex(hash('simulation', blinded));
+  add(period: number, id: Uint8Array, count: number): number {
+    const batch = toHex(id);
     const known = this.batches.get(batch) ?? 0;
     if (count <= known) return 0;
     this.batches.set(batch, count);
@@ -191,9 +197,10 @@ export class OprfChecker {
     this.#lastReceived[to] = { from, bytes };
   }
 
-  /** Records the delivery of a request that really came from this client. */
-  onRequest(client: number, server: number, { blinded }: OprfRequest): void {
-    this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT_BYTES);
+  /** Records the delivery of a request or a progress report that really came from this client. */
+  onRequest(client: number, server: number, body: OprfClientMessage): void {
+    const { batch, count } = batchOf(body);
+    this.#between(server, client).asked.add(this.#period, batch, count);
   }
 
   /** Checks a message that an honest bank sends, including one to itself. */
@@ -203,7 +210,7 @@ export class OprfChecker {
     if (body.type !== 'request') return;
     const { asked, unblinded: bare } = this.#clients.get(from)!;
     this.#genuine.add(toHex(hash('simulation', bytes)));
-    asked.add(0, body.blinded, body.blinded.length / ELEMENT_BYTES);
+    asked.add(0, batchId(body.blinded), body.blinded.length / ELEMENT_BYTES);
     if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES)))
       this.alarm('confidentiality', `${this.#name(from)} requests an evaluation without blinding`);
   }
@@ -293,7 +300,7 @@ export class OprfChecker {
     if (request.version !== version) wrong('what was asked under another key');
     if (request.periodEnd !== this.#period) wrong('what was asked for another period');
     const { granted } = this.#between(server, client);
-    const fresh = granted.add(this.#period, request.blinded, count);
+    const fresh = granted.add(this.#period, batchId(request.blinded), count);
     if (granted.overBudget(budget) > allowance) wrong('more than budget and allowance');
     if (!isHonest)
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);

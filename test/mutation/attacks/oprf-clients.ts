@@ -130,15 +130,15 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     net.tamper.delete(2);
     net.restart(1);
     net.restartClient();
-    net.run(net.client.request(inputs));
+    net.run(net.client.request(inputs), 1);
     check([net.elementsByInput.size, net.servers[1]!.usage()[0]!.total], [6, 8], 'outputs and charge');
   },
 
   'a server speaks for itself, and once for each request'({ network, check }) {
     const net = network();
     net.loss = 1;
-    net.run(net.client.request(net.digests(3)));
-    net.serve(net.of('send').find(({ to }) => to === 1)!.bytes);
+    net.run(net.client.request(net.digests(3)), 1);
+    net.serve(net.of('send').findLast(({ to }) => to === 1)!.bytes);
     const answer = net.lastSent();
     const types = (from: number, bytes: Uint8Array) =>
       net.client.receive(from, bytes).map(({ type }) => type);

@@ -55,7 +55,7 @@ export type NetworkAttack = (tools: {
 /** Returns the reply that a Byzantine server sends instead of the honest one; null drops it, undefined keeps it. */
 export type Tamper = (reply: OprfReply) => OprfMessageBody | null | undefined;
 
-export type OprfReply = Exclude<OprfMessageBody, { readonly type: 'request' }>;
+export type OprfReply = Exclude<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
 type EffectOf<T> = Extract<OprfEffect, { readonly type: T }>;
 
 function createManifest({

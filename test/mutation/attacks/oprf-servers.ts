@@ -167,7 +167,7 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
     successor.restart(1, { counts: net.disks[1]! });
     check(successor.evaluate(1), 1, 'the first number under a successor');
     net.tamper.set(3, () => null);
-    net.run(net.client.request(net.digests(2)));
+    net.run(net.client.request(net.digests(2)), 1);
     check(net.elementsByInput.size, 2, 'outputs of a client that has lost its sequence numbers');
   },
 

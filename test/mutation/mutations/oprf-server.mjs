@@ -46,8 +46,8 @@ export const oprfServer = [
     edits: [
       {
         file: 'protocol/oprf/server.ts',
-        find: 'const batch = batchId(blinded);',
-        replace: 'const batch = batchId(blinded); this.#counts.advance(1000 * periodEnd - 1);',
+        find: 'const { batch, count } = batchOf(body);',
+        replace: 'const { batch, count } = batchOf(body); this.#counts.advance(1000 * periodEnd - 1);',
       },
     ],
     campaign: 'oprf-protocol',

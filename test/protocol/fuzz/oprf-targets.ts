@@ -96,11 +96,18 @@ function evaluationTargets(
   };
   const ask = () => {
     const client = new OprfClient(party(CLIENT));
-    return { client, requests: sent(worked(ristretto, client, client.requestTranscript(INPUT))) };
+    const first = sent(worked(ristretto, client, client.requestTranscript(INPUT)));
+    // After a timeout the client asks every server.
+    return { client, first, requests: sent(client.tick()) };
   };
   const requests = ask().requests.sort((a, b) => a.to - b.to);
   const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
   const bodyOf = (message: Uint8Array): OprfMessageBody => decode(oprfMessageCodec, message).body;
+  const report = ask()
+    .first.map(({ bytes }) => bodyOf(bytes))
+    .find(({ type }) => type === 'progress')!;
+  const progress = signOprfMessage(party(CLIENT), { ...report, server: 1 });
+  const acknowledgement = serve(1, progress)[0]!.bytes;
   /** Returns the client's result when the Byzantine bank replies first, and then all others answer. */
   const hear = (reply: OprfMessageBody) => {
     const { client } = ask();
@@ -119,8 +126,10 @@ function evaluationTargets(
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   return [
-    coded('OPRF message', oprfMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
-    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes], {
+    coded('OPRF message', oprfMessageCodec, [requests[0]!.bytes, progress, acknowledgement, ...answers], {
+      weight: CHEAP,
+    }),
+    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes, progress], {
       weight: SIGNED,
       check: ({ body }) => unthrowing(() => serve(1, signOprfMessage(party(CLIENT), body))),
     }),

@@ -421,7 +421,7 @@ describe('the OPRF report', () => {
     expect(report).toMatchObject({
       violations: [],
       accuracy: 1,
-      oprf: { messages: 48, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
+      oprf: { messages: 56, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
     });
     expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
     const table = JSON.stringify(oprfTable(report));

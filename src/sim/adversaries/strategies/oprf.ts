@@ -10,10 +10,13 @@ import { decodeScalar, ELEMENT_LENGTH, ORDER, unpack } from '../../../crypto/opr
 import { oprfElementOf } from '../../../crypto/oprf/voprf.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
 import {
-  batchId,
+  batchOf,
+  isFromClient,
   isOprfRequest,
   OPRF_REFUSALS,
+  type OprfClientMessage,
   type OprfMessageBody,
+  type OprfProgress,
   type OprfRequest,
   oprfMessageCodec,
 } from '../../../protocol/oprf/messages.js';
@@ -109,21 +112,22 @@ const REPLAY_DELTAS = [0.25, 8];
 /** The number of intercepted requests that are replayed each time. */
 const REPLAYED_REQUESTS = 3;
 
-/** Returns every replay and forgery that can be made from one request of an honest bank. */
+/** Returns every replay and forgery that can be made from one request or progress report of an honest bank. */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext): OprfSend[] {
   const { random, periodEnd, group, manifest } = context;
   const { body, signature } = decode(oprfMessageCodec, bytes);
-  if (body.type !== 'request' || Math.max(body.client, body.server) >= manifest.size) return [];
+  if (!isFromClient(body) || Math.max(body.client, body.server) >= manifest.size) return [];
   const { client: as, server: to } = body;
   const other = (to + 1 + random.int(manifest.size - 1)) % manifest.size;
-  const altered = (change: Partial<OprfRequest>) =>
+  const altered = (change: Partial<OprfRequest & OprfProgress>) =>
     encode(oprfMessageCodec, { body: { ...body, ...change }, signature });
+  const element = group.fromUniform(random.bytes(64));
   return [
     { to, bytes },
     { to: other, as, bytes },
     { to: other, as, bytes: altered({ server: other }) },
     { to, as, bytes: altered({ periodEnd: periodEnd + manifest.oprf!.period }) },
-    { to, as, bytes: altered({ blinded: group.fromUniform(random.bytes(64)) }) },
+    { to, as, bytes: altered(body.type === 'request' ? { blinded: element } : { batch: element }) },
     { ...signRequest(to, context, { client: as }), as },
     // Delivering an unanswered request late, within its period, is ordinary network behaviour and does not
     // count as theft.
@@ -134,17 +138,17 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
 function replayRequests(context: OprfAttackContext): OprfSend[] {
   const { intercepted, random, periodEnd, manifest } = context;
   const bodies = intercepted.map(oprfBodyOf);
-  const isPaid = (request: OprfRequest, batch = batchId(request.blinded)) =>
+  const isPaid = (request: OprfClientMessage, { batch, count } = batchOf(request)) =>
     bodies.some(
       (body) =>
         body?.type === 'answer' &&
         body.server === request.server &&
         equalBytes(body.batch, batch) &&
-        body.evaluated.length === request.blinded.length,
+        body.evaluated.length === ELEMENT_LENGTH * count,
     );
   const stolen = random.shuffle(intercepted.filter(isOprfRequest)).slice(0, REPLAYED_REQUESTS);
   return [
-    ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfRequest), context)),
+    ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfClientMessage), context)),
     ...honestServers(context).map((to) =>
       signRequest(to, context, { periodEnd: periodEnd + manifest.oprf!.period }),
     ),
