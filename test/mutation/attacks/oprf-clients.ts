@@ -10,9 +10,9 @@ import type { OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
 import type { OprfMessageBody, OprfRefusalReason } from '../../../src/protocol/oprf/messages.js';
-import { oprfCost, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { batchId, oprfCost, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import type { NetworkAttack, OprfReply, Tamper } from './oprf-network.js';
+import type { NetworkAttack, OprfNetwork, OprfReply, Tamper } from './oprf-network.js';
 import { endOf, group, noon, split } from './oprf-network.js';
 
 /** A budget for two batches of three with their check elements, and for two more inputs. */
@@ -51,6 +51,16 @@ function faultsOf(): [string, Tamper][] {
       changing(() => []),
     ].map((change): [string, Tamper] => ['wrong-evaluation', change]),
   ];
+}
+
+/** Requests one batch, and returns the servers that were asked to evaluate it. */
+function askedFor(net: OprfNetwork, inputs = net.digests(1)): number[] {
+  net.effects.length = 0;
+  net.run(net.client.request(inputs));
+  const requests = net
+    .of('send')
+    .filter(({ bytes }) => decode(oprfMessageCodec, bytes).body.type === 'request');
+  return [...new Set(requests.map(({ to }) => to))];
 }
 
 /** Attempts of Byzantine servers to withhold outputs from a client, to give it wrong ones, or to learn its inputs. */
@@ -118,6 +128,59 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     net.servers[2]!.advance(noon(1));
     net.run(net.client.tick());
     check([...progress(), net.servers[2]!.usage()[0]!.total], ['done', 0, oprfCost(13, 3)], 'in the end');
+  },
+
+  'only 2f + 1 servers evaluate, and all charge once'({ network, check }) {
+    const net = network();
+    const inputs = split(net.digests(12));
+    const asked = inputs.map((input) => askedFor(net, input));
+    check(
+      asked.every(({ length }) => length === 3),
+      true,
+      'three servers',
+    );
+    check(
+      asked.every((servers) => servers.includes(0)),
+      true,
+      'its own server',
+    );
+    check(new Set(asked.flat()).size, 4, 'servers that share the load');
+    for (const server of net.servers.keys()) net.restart(server);
+    net.restartClient();
+    net.elementsByInput.clear();
+    check(askedFor(net, inputs[7]), asked[7], 'the choice after a restart');
+    check(
+      net.servers.map((server) => server.usage()[0]!.total),
+      [12, 12, 12, 12],
+      'charges',
+    );
+  },
+
+  'silent servers cost one timeout, and refusing ones none'({ network, check }) {
+    for (const change of [silent, refusing('busy', endOf(0))])
+      for (const server of [1, 2, 3]) {
+        const net = network();
+        net.tamper.set(server, change);
+        let timeouts = 0;
+        for (let batch = 0; batch < 5; batch++) {
+          askedFor(net);
+          if (net.client.status.state === 'done') continue;
+          timeouts++;
+          net.run(net.client.tick());
+        }
+        check([timeouts <= Number(change === silent), net.elementsByInput.size], [true, 5], 'timeouts');
+      }
+  },
+
+  'an overstated progress report is not refunded'({ network, check }) {
+    const net = network(TEN);
+    const blinded = net.elements(1);
+    const request = net.request(blinded);
+    const report = { type: 'progress', sequence: 1, batch: batchId(blinded), count: 500 } as const;
+    net.serve(signOprfMessage(net.party(0), { ...net.read(request), ...report }));
+    net.restart(1);
+    net.serve(request);
+    check(net.servers[1]!.usage()[0]!.total, 10, 'charges');
   },
 
   'a client that crashes, or gives up, pays once'({ network, check }) {
