@@ -37,8 +37,8 @@ interface ClientTask {
   quietMs: number;
   /** The part of `quietMs` during which n − f servers replied without granting the request. */
   refusedMs: number;
-  /** The renewal time that the last `waiting` event reported; undefined if outputs have arrived since. */
-  reported?: number | null | undefined;
+  /** The renewal time and the servers of the last `waiting` event; undefined if outputs have arrived since. */
+  reported?: string | undefined;
 }
 
 type ClientInput =
@@ -284,14 +284,16 @@ export class OprfClientHost {
   }
 
   /** Reports how many outputs are missing and when they are expected, unless that is unchanged. */
-  #reportWait(task: ClientTask, { renewsAt }: OprfClientStatus): void {
-    if (task.reported === renewsAt) return;
-    task.reported = renewsAt;
+  #reportWait(task: ClientTask, { renewsAt, short }: OprfClientStatus): void {
+    const summary = `${renewsAt}/${short}`;
+    if (task.reported === summary) return;
+    task.reported = summary;
+    const refusedBy = short.map((server) => this.context.party.manifest.banks[server]!.id);
     const { budget, period } = oprfTermsOf(this.context.party.manifest);
     const lacking = Math.max(1, task.total - task.obtained);
     const furtherPeriods = Math.ceil(oprfCost(lacking) / budget) - 1;
     const completeAt = renewsAt === null ? null : renewsAt + 1000 * period * furtherPeriods;
-    this.context.emit({ type: 'waiting', lacking, renewsAt, completeAt });
+    this.context.emit({ type: 'waiting', lacking, refusedBy, renewsAt, completeAt });
   }
 
   #perform(effect: OprfEffect): void {

@@ -49,13 +49,31 @@ export const split32 = (row: Uint8Array): Uint8Array[] =>
   Array.from({ length: row.length / 32 }, (_, i) => row.subarray(32 * i, 32 * i + 32));
 const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
 
+/** Returns the first 48 bits of each of these concatenated digests. */
+function fingerprintsOf(digests: Uint8Array): Float64Array {
+  const buffer = Buffer.from(digests.buffer, digests.byteOffset, digests.length);
+  return new Float64Array(digests.length / DIGEST).map((_, i) => buffer.readUIntBE(DIGEST * i, 6));
+}
+
+/** Returns whether an ascending list contains a value. */
+function contains(sorted: Float64Array, value: number): boolean {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return sorted[low] === value;
+}
+
 /**
  * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
  * is `witnesses`. Calls must not overlap.
  *
  * An epoch needs only the elements of the bank's claims, so the others leave the memory, and the file that has them
- * becomes the archive `witnesses-N`. Archives are read only for an epoch against the empty base. Without them, a new
- * manifest under the same key would cost the budget of a whole table.
+ * becomes the archive `witnesses-N`. Without archives, a new manifest under the same key would cost the budget of a
+ * whole table, and a lagging bank would pay again for each row that the others have changed.
  */
 export class OprfElementFile {
   readonly cache: OprfElementCache;
@@ -63,6 +81,8 @@ export class OprfElementFile {
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
   #archives = 0;
+  /** The sorted fingerprints of each archive that has been read, 8 bytes an element, so that new rows cause no further read. */
+  readonly #fingerprints = new Map<number, Float64Array>();
   readonly #path: string;
   readonly #identity: LogIdentity;
 
@@ -108,6 +128,7 @@ export class OprfElementFile {
       if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
     }
     await this.add(known);
+    await this.#readArchives(records);
   }
 
   record(entry: Entry): Promise<void> {
@@ -182,19 +203,32 @@ export class OprfElementFile {
     const { digests, total } = cache.missing(dataset);
     const wanted = new KeyIndex({ keyDigests: digests });
     for (let row = 0; row < total; row++) wanted.add(row);
-    const onRecord = (record: Uint8Array): void => {
-      const entry = decode(codec, record);
-      if (entry.type === 'elements') cache.load(entry.rows, wanted);
-    };
+    const sought = fingerprintsOf(digests);
     for (let number = this.#archives - 1; number >= 0 && cache.size < size + total; number--) {
-      const found = await openOptionalFile(this.context.fs, this.#archive(number), this.#identity, onRecord);
-      if (found instanceof LogFile) await found.close();
+      const held = this.#fingerprints.get(number);
+      if (!held || sought.some((each) => contains(held, each))) await this.#readArchive(number, wanted);
     }
     if (cache.size > size) await this.#file!.replace(this.#records());
   }
 
+  /** Adds the wanted elements of one archive, and keeps the fingerprints of all. */
+  async #readArchive(number: number, wanted: KeyIndex): Promise<void> {
+    const fingerprints: number[] = [];
+    const found = await openOptionalFile(this.context.fs, this.#archive(number), this.#identity, (record) => {
+      const entry = decode(codec, record);
+      if (entry.type !== 'elements') return;
+      this.cache.load(entry.rows, wanted);
+      // The digests are the first of three columns, which follow the public key.
+      const columns = entry.rows.subarray(DIGEST);
+      for (const each of fingerprintsOf(columns.subarray(0, columns.length / 3))) fingerprints.push(each);
+    });
+    if (found instanceof LogFile) await found.close();
+    this.#fingerprints.set(number, Float64Array.from(fingerprints).sort());
+  }
+
   /** Removes the last archive first, so that a crash leaves no gap in their numbers. */
   async #removeArchives(): Promise<void> {
+    this.#fingerprints.clear();
     while (this.#archives > 0) {
       const archive = this.#archive(--this.#archives);
       await fileOperation(archive, 'remove', () => this.context.fs.remove(archive));

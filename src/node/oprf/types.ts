@@ -64,6 +64,8 @@ export type OprfEvent =
 export interface OprfWait {
   /** The number of OPRF outputs that the dataset still lacks. */
   readonly lacking: number;
+  /** The names of the banks whose servers say that the budget is used up. */
+  readonly refusedBy: readonly string[];
   /**
    * The time at which the budget is renewed. Null if the servers refuse without saying that it is exhausted.
    */

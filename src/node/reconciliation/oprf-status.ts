@@ -52,12 +52,14 @@ export const COUNTS_LOST_ADVICE =
 
 const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
 
-/** Describes for the operator how many OPRF outputs are missing, and when they are expected. */
-export function describeWait({ lacking, renewsAt, completeAt }: OprfWait): string {
+/** Describes for the operator how many OPRF outputs are missing, who refuses them, and what to do. */
+export function describeWait({ lacking, refusedBy, renewsAt, completeAt }: OprfWait): string {
   const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
   if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
   const rest = completeAt === renewsAt ? 'covers them' : `covers the last of them at ${timeText(completeAt)}`;
-  return `${missing}; its budget is renewed at ${timeText(renewsAt)}, and ${rest}`;
+  const remedy =
+    'check that the export is right; then wait, or agree on a manifest with a higher "oprfBudget"';
+  return `${missing}; its budget is renewed at ${timeText(renewsAt)}, and ${rest}. Refused by ${refusedBy.join(', ')}: ${remedy}`;
 }
 
 /**
@@ -199,6 +201,7 @@ export class OprfStatusTracker {
         this.wait = event;
         log.alert('warn', 'OPRF outputs missing', {
           lacking: event.lacking,
+          refusedBy: event.refusedBy,
           renewsAt: timeText(event.renewsAt),
           completeAt: timeText(event.completeAt),
           reason: `this bank takes no part in epochs: ${describeWait(event)}`,

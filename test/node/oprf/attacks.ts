@@ -200,7 +200,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.pass(20_000);
     same(
       harness.eventsOf(0, 'waiting'),
-      [{ type: 'waiting', lacking: 4, renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD }],
+      [{ type: 'waiting', lacking: 4, refusedBy: ['b'], renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD }],
       'silence: one silent bank hides that it waits',
     );
     same((await waiting).end, 'superseded', 'termination: the first dataset still waits');
@@ -269,6 +269,10 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await file.withOutputs({ ...wholeClaims(datasetOf(1)), base: { ...whole.base, summary } });
     const restarted = await opened();
     same(restarted.cache.size < digests.length / 2, true, 'memory: the cache grows with the table');
+    const lagging = { ...wholeClaims(datasetOf(50)), base: { ...whole.base, summary, find: () => null } };
+    same(restarted.cache.missing(lagging.records).total > 0, true, 'memory: no old row has left the cache');
+    await restarted.recall(lagging);
+    same(restarted.cache.missing(lagging.records).total, 0, 'waste: a lagging bank pays again');
     await restarted.recall(whole);
     await restarted.withOutputs(whole);
     same((await opened()).cache.missing(whole.records).total, 0, 'waste: a new manifest costs a whole table');
@@ -308,10 +312,10 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     const sealing = Promise.all(nodes.map((node) => node.reconcile(datasetOf(17))));
     same(await harness.within(sealing, 2 * PERIOD - 1), null, 'budget: an epoch began without all outputs');
     same(
-      harness.eventsOf(0, 'waiting'),
+      harness.eventsOf(0, 'waiting').filter(({ refusedBy }) => refusedBy.length === ALL.length),
       [
-        { type: 'waiting', lacking: 14, renewsAt: PERIOD, completeAt: 2 * PERIOD },
-        { type: 'waiting', lacking: 4, renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD },
+        { type: 'waiting', lacking: 14, refusedBy: [...'abcd'], renewsAt: PERIOD, completeAt: 2 * PERIOD },
+        { type: 'waiting', lacking: 4, refusedBy: [...'abcd'], renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD },
       ],
       'termination: it does not come closer with each period',
     );

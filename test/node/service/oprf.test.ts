@@ -183,8 +183,13 @@ describe('nodes under the private profile', () => {
         completeAt: midnight,
       });
       const sentence = `it lacks 2 OPRF outputs; its budget is renewed at ${midnight}, and covers them`;
-      expect(monitorOf('a').status().notReadyReason).toBe(sentence);
-      expect(await world.pageOf('a')).toContain(`takes no part in epochs: ${sentence}`);
+      await until(() => monitorOf('a').status().notReadyReason!.includes('a, b, c, d'));
+      expect(monitorOf('a').status().notReadyReason).toBe(
+        `${sentence}. Refused by a, b, c, d: check that the export is right; then wait, or agree on a manifest with a higher "oprfBudget"`,
+      );
+      expect(await world.pageOf('a')).toContain(
+        `takes no part in epochs: ${sentence}. Refused by a, b, c, d: check`,
+      );
       expect(await world.metricsOf('a')).toContain('concordat_oprf_waiting 1\n');
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
