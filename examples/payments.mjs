@@ -1,4 +1,4 @@
-// Reconciles seven banks' records of the same interbank payments. Column statistics show which bank's dataset
+// Reconciles seven banks' records of the same interbank payments. The breaks show which bank's dataset
 // has a systematic error. Run after `npm run build`.
 import { Dataset, defineSchema, reconcile } from 'concordat';
 
@@ -32,14 +32,14 @@ for (const [place, bank] of ['Adler', 'Birch', 'Cedar', 'Doyle', 'Ebner', 'Frost
 const { rows, seal, statistics, breaks, explanations } = await reconcile({
   schema,
   datasets,
-  statistics: 'open',
 });
 
 const { unanimous, settled, disputed } = seal.totals;
 console.log(`${rows.length} payments: ${unanimous} unanimous, ${settled} settled, ${disputed} disputed`);
-for (const [i, bank] of statistics.banks.entries()) {
+console.log(`the amounts of all banks sum to ${statistics.totals.amount.sum}`);
+for (const bank of statistics.banks) {
   const wrong = breaks.filter(({ dissenters }) => dissenters.includes(bank));
-  console.log(`${bank}: amounts sum to ${statistics.each[i].amount.sum}, ${wrong.length} to correct`);
+  console.log(`${bank}: ${wrong.length} to correct`);
 }
 
 const { key, value, supporters } = explanations.find(({ rule }) => rule === 'median');

@@ -25,8 +25,8 @@ export interface ReconcileOptions<S extends Schema = Schema> {
   readonly faults?: number;
   /** The privacy profile; `shared` by default. Under `private`, banks cannot test guesses of each other's records. */
   readonly profile?: 'shared' | 'private';
-  /** The column statistics that banks open: totals (the default under `shared`), each bank's own, or none. */
-  readonly statistics?: 'on' | 'open' | 'none';
+  /** Whether the result has totals of the numeric columns. The default is `on` under `shared`. */
+  readonly statistics?: 'on' | 'none';
   /**
    * The most records that one bank can be made to disclose in an epoch. Disputed keys beyond the limit stay
    * unresolved. The default is that of a real bank.

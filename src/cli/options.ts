@@ -56,7 +56,7 @@ export function choice(flags: string, description: string, choices: readonly str
 export const statisticsOption = (): Option =>
   new Option(
     '--statistics <mode>',
-    'publish the count, sum and sum of squares of each numeric column: none; on, totals over all banks; open, for each bank (default: on under --profile shared; none under private, because totals can reveal a single balance)',
+    'publish the count, sum and sum of squares of each numeric column over all banks: on or none (default: on under --profile shared; none under private, because totals can reveal a single balance)',
   ).argParser(oneOf(STATISTICS_MODES));
 
 /** `--proofs`. */

@@ -44,7 +44,6 @@ const contents: ReportPage = {
         sum,
         mean: null,
       })),
-      outliers: [],
     },
   }),
   command: HOSTILE,

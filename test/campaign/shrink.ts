@@ -66,7 +66,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
     yield without(scenario, 'differenceMargin');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
-  // Proofs need aggregate statistics, so they go first.
+  // Proofs need statistics, so they go first.
   if (scenario.provenRows !== undefined) yield without(scenario, 'provenRows');
   else if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
   if (!scenario.reconfiguration && !scenario.outages && scenario.firstLeader === undefined)

@@ -20,7 +20,7 @@ const reconcile = ['reconcile', '--schema', 'schema.json'];
 /** Every command as a consortium would give them, each on what the ones before it left. */
 const commands = (): [string, string[]][] => [
   ['reconcile', [...reconcile, '--adversary', 'bank-4=equivocate', ...files]],
-  ['simulate', ['simulate', '--banks', '4', '--records', '30', '--disputed', '0.1', '--statistics', 'open']],
+  ['simulate', ['simulate', '--banks', '4', '--records', '30', '--disputed', '0.1', '--statistics', 'on']],
   ['simulate naive', ['simulate', '--protocol', 'naive', '--banks', '4', '--records', '30']],
   ['verify', ['verify', '--manifest', 'out/manifest.json', 'out/seal.json']],
   ...BANKS.map((id): [string, string[]] => ['keygen', ['keygen', '--id', id, '--kdf-cost', '10']]),

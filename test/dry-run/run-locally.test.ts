@@ -54,7 +54,7 @@ async function runBoth(options: Partial<DatasetsOptions>) {
 describe('a local run', () => {
   it.each<[string, Partial<DatasetsOptions>]>([
     ['four banks', {}],
-    ['another seed', { seed: 2, statistics: 'open' }],
+    ['another seed', { seed: 2, statistics: 'on' }],
     ['seven banks', { datasets: datasetsOf(7), seed: 3 }],
     ['one bank', { datasets: datasetsOf(1) }],
     ['the view of one bank', { reportOf: 'bank-2' }],

@@ -51,11 +51,11 @@ describe('the examples', () => {
     expect(printed).toMatch(/^ {2}branchName +\S/m);
   });
 
-  it('payments: the statistics name the dataset with a systematic error, and the median decides cents', () => {
+  it('payments: the breaks name the dataset with a systematic error, and the median decides cents', () => {
     const printed = printedBy('payments.mjs');
-    const banks = [...printed.matchAll(/^(\w+): amounts sum to ([\d.]+), (\d+) to correct$/gm)];
-    expect(banks.map(([, , , wrong]) => Number(wrong))).toEqual([0, 0, 0, 0, 0, 0, 15]);
-    expect(banks.filter(([, , sum]) => Number(sum) > 100_000).map(([, bank]) => bank)).toEqual(['Grove']);
+    const banks = [...printed.matchAll(/^(\w+): (\d+) to correct$/gm)];
+    expect(banks.map(([, , wrong]) => Number(wrong))).toEqual([0, 0, 0, 0, 0, 0, 15]);
+    expect(printed).toContain('the amounts of all banks sum to 1348907.91');
     expect(printed).toContain('payment 7: the median is 359.13, and 7 banks are within tolerance of it');
   });
 

@@ -11,12 +11,12 @@ import type { DraftProposal } from '../../src/protocol/draft/draft.js';
 import type { Effects, Input } from '../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../src/protocol/wire/messages.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
-import { consortium, type Fixture, Net, type NetOptions, others } from './fixtures/network.js';
+import { dealingConsortium, type Fixture, Net, type NetOptions, others } from './fixtures/network.js';
 import { signedIn } from './fixtures/signed.js';
 
 let fixture: Fixture;
 beforeAll(async () => {
-  fixture = await consortium(4, 1);
+  fixture = await dealingConsortium(4, 1);
 });
 
 const digestOf = (statement: Statement): string =>

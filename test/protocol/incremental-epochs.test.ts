@@ -41,12 +41,12 @@ const { manifest: privateManifest, withOutputs } = (await createPrivateConsortiu
 const profiles = [
   {
     profile: 'shared',
-    fixture: await consortium(4, 1, { parameters: { statistics: 'open' } }),
+    fixture: await consortium(4, 1, { parameters: { statistics: 'on' } }),
     datasetWith: tableWith,
   },
   {
     profile: 'private',
-    fixture: await consortium(4, 1, { oprf: privateManifest.oprf!, parameters: { statistics: 'open' } }),
+    fixture: await consortium(4, 1, { oprf: privateManifest.oprf!, parameters: { statistics: 'on' } }),
     datasetWith: (changes?: Changes) => withOutputs(tableWith(changes)),
   },
 ];

@@ -115,7 +115,7 @@ function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: Se
 }
 
 const oprf = (await createPrivateConsortium()).under(5n);
-const parameters = { statistics: 'open' } as const;
+const parameters = { statistics: 'on' } as const;
 const profiles = [
   { profile: 'shared', fixture: await consortium(4, 1, { parameters }) },
   { profile: 'private', fixture: await consortium(4, 1, { parameters, oprf: oprf.manifest.oprf! }) },

@@ -5,7 +5,6 @@ import { type GeneratedPlanOptions, simulationReport } from '../../src/sim/simul
 export const CASES: readonly GeneratedPlanOptions[] = [
   { banks: 4, records: 1000 },
   { banks: 4, records: 1000, statistics: 'none' },
-  { banks: 4, records: 1000, statistics: 'open' },
   { banks: 4, records: 1000, epochs: 2, change: 0.01 },
   { banks: 10, records: 1000 },
   { banks: 10, records: 1000, statistics: 'none' },

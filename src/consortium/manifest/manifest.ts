@@ -35,6 +35,7 @@ import {
   parameterFault,
   parametersCodec,
   type StatisticsMode,
+  type TotalsRoute,
   type VoteRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
@@ -350,6 +351,12 @@ export class Manifest {
   /** @internal The statistics mode in effect. It is `none` if the schema has no numeric columns. */
   get statistics(): StatisticsMode {
     return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
+  }
+
+  /** @internal The way to the totals. Secret sharing is used only where it hides something, or where proofs need it. */
+  get totalsRoute(): TotalsRoute {
+    if (this.statistics === 'none') return 'none';
+    return this.oprf || this.proofs ? 'sharing' : 'leader';
   }
 
   /** @internal The terms under which statistics are proven; null for `proofs: none`. */

@@ -13,14 +13,17 @@ export const PROFILES = ['shared', 'private'] as const satisfies readonly Profil
 export type Profile = 'shared' | 'private';
 
 /** The values of {@link ProtocolParameters.statistics}. */
-export const STATISTICS_MODES = ['none', 'on', 'open'] as const satisfies readonly StatisticsMode[];
+export const STATISTICS_MODES = ['none', 'on'] as const satisfies readonly StatisticsMode[];
 /**
  * A mode of column statistics: see {@link ProtocolParameters.statistics}.
  *
  * @category Manifests and seals
  * @stable
  */
-export type StatisticsMode = 'none' | 'on' | 'open';
+export type StatisticsMode = 'none' | 'on';
+
+/** The way in which statistics are added up: not at all, in clear by the `leader`, or by secret `sharing`. */
+export type TotalsRoute = 'none' | 'leader' | 'sharing';
 
 /** The recipients of the votes for a view's last proposal: `all` banks, or only the `leader`. */
 export type VoteRoute = 'all' | 'leader';
@@ -41,8 +44,8 @@ export interface ProtocolParameters {
   /** Δ, the longest delay of a message in milliseconds; 1,000 by default. Too low a value costs time, and never safety. */
   readonly delta: number;
   /**
-   * The handling of each bank's column statistics. They are not computed (`none`), or they are committed to
-   * and then opened in sum (`on`) or bank by bank (`open`).
+   * Whether the result has totals of the numeric columns. Each bank's own figures are hidden from the other
+   * members only under `private` or with proofs.
    */
   readonly statistics: StatisticsMode;
   /**

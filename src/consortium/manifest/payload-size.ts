@@ -15,7 +15,7 @@ export const MAX_PAYLOAD = 1 << 24;
  */
 export const MAX_DEPTH = 53;
 
-/** The most bytes that a payload has apart from its records and statistics: list lengths and a presence byte. */
+/** The most bytes that a payload has apart from its records: the lengths of its lists. */
 export const PAYLOAD_OVERHEAD = 32;
 
 /** The most bytes of a record's index, salt and length prefix. */
@@ -28,15 +28,12 @@ export const longestOpening = (schema: Schema): number =>
 /** The number of scalars in the statistics of a schema: a count, a sum and a sum of squares for each numeric column. */
 export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(schema).length;
 
-/** The bytes of opened statistics in a payload: the scalars and their blinding factor. */
-export const openedStatisticsLength = (schema: Schema): number => 32 * (statisticsWidth(schema) + 1);
-
 /**
  * Returns the default disclosure rate limit: the number of records of this schema that always fit into one
- * payload, under either profile and with any statistics. It is about 240 for the longest records and 9,000
+ * payload, under either profile. It is about 240 for the longest records and 9,000
  * for short ones.
  */
 export function defaultDisclosureRateLimit(schema: Schema): number {
-  const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD - openedStatisticsLength(schema);
+  const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD;
   return Math.floor(room / (longestOpening(schema) + 2 * OPRF_ELEMENT_LENGTH));
 }

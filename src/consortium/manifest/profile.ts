@@ -96,6 +96,8 @@ export interface PrivacyTerms {
   readonly schema: Schema;
   /** The parameters, for the mode of statistics. */
   readonly parameters: Pick<ProtocolParameters, 'statistics'>;
+  /** The terms for proofs of statistics; only their presence matters. */
+  readonly proofs?: unknown;
   /** The OPRF limits. They are present exactly under the `private` profile. */
   readonly oprf?: OprfLimits | undefined;
 }
@@ -158,10 +160,11 @@ function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLim
   return `${byzantineBanks(faults)} can test ${guesses(budget)} guesses ${interval}, and ${guesses(allowance)} more once for each OPRF key${scope}, also against messages of earlier epochs.`;
 }
 
-function totalsNotice({ schema, parameters: { statistics } }: PrivacyTerms): string {
+function totalsNotice({ schema, oprf, proofs, parameters: { statistics } }: PrivacyTerms): string {
   if (statistics === 'none' || statisticsFields(schema).length === 0) return 'no statistics are opened.';
-  const newView = statistics === 'open' ? "each bank's own column totals" : 'column totals over all banks';
-  return `${newView} are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
+  if (!oprf && !proofs)
+    return "column totals over all banks are opened, and members can learn each bank's own. A series of totals reveals a single changed balance exactly, a Byzantine bank can shift the sum at will, and a Byzantine leader can set it.";
+  return 'column totals over all banks are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.';
 }
 
 const byzantineBanks = (faults: number): string => `${faults} Byzantine bank${faults === 1 ? '' : 's'}`;

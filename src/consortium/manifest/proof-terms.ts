@@ -130,7 +130,6 @@ export function proofsConflict(
   schema: Schema,
   { statistics = 'on' }: Partial<ProtocolParameters>,
 ): string | null {
-  // Only a sum of shared statistics can leave out a dealer whose proof fails.
   if (statistics !== 'on') return `cannot be used with statistics ${statistics}, only with on`;
   const fields = statisticsFields(schema);
   if (fields.length === 0) return 'would have nothing to prove: no field outside the key is a number';

@@ -1,8 +1,10 @@
 import type { Bls } from '../../crypto/bls/bls.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { ell2, type Vrf } from '../../crypto/hashes/vrf.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
+import { addAll } from '../../crypto/sharing/pedersen.js';
 import { pedersen, SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { Dispersal, type DispersalHeader, type DispersalShape } from '../../crypto/slices/dispersal.js';
 
@@ -20,7 +22,7 @@ export interface IdentityScheme {
 }
 
 /**
- * The expensive parts of verifiable dispersal: those that decode group elements, with a subgroup check for
+ * The expensive parts of verifiable dispersal and of totals: those that decode group elements, with a subgroup check for
  * each.
  */
 export interface DispersalScheme {
@@ -31,6 +33,8 @@ export interface DispersalScheme {
    * @throws `SharingError`, or `PedersenError` `PEDERSEN_TOO_MANY_VALUES`.
    */
   statistics(threshold: number, width: number, commitments: readonly Uint8Array[]): SharingCommitments;
+  /** Adds up Pedersen commitments. Returns null unless each is a point of the subgroup. */
+  addCommitments(commitments: readonly Uint8Array[]): Uint8Array | null;
   /** Adds up sharings. Defaults to `SharingCommitments.sum`. */
   sum?(sharings: readonly SharingCommitments[]): SharingCommitments;
 }
@@ -63,6 +67,7 @@ export interface SignatureSuite {
 
 const dispersal: DispersalScheme = {
   dealing: Dispersal.accept,
+  addCommitments: (commitments) => unlessRefused(() => addAll(commitments)),
   statistics: (threshold, width, commitments) =>
     SharingCommitments.decode(pedersen(width), threshold, commitments),
 };

@@ -9,6 +9,7 @@ import {
   linearCombination,
   ORDER,
   scalarFromBytes,
+  ZERO,
 } from '../groups/babyjubjub.js';
 import { MAX_VALUES } from '../groups/scalar-codec.js';
 import { isScalar } from '../groups/scalars.js';
@@ -111,6 +112,20 @@ export function verify(commitment: Uint8Array, values: readonly bigint[], blindi
 }
 
 /**
+ * Checks an opening that is no secret, of at most {@link MAX_VALUES} values. It gives the verdict of {@link verify},
+ * but its time depends on the scalars, so it is faster for small values.
+ */
+export function verifyPublic(commitment: Uint8Array, values: readonly bigint[], blinding: bigint): boolean {
+  if (![...values, blinding].every(isScalar)) return false;
+  const { blinding: h, values: g } = generators(values.length);
+  const point = values.reduce(
+    (sum, value, i) => sum.add(g[i]!.multiplyUnsafe(value)),
+    h.multiplyUnsafe(blinding),
+  );
+  return equalBytes(encodePoint(point), commitment);
+}
+
+/**
  * Returns `commitment` if it canonically encodes a point of the prime-order subgroup. That includes the
  * neutral element, which opens to zeros. It does not show that the sender knows an opening.
  * @throws `GroupError` `GROUP_POINT_INVALID`.
@@ -126,7 +141,15 @@ export function validate(commitment: Uint8Array): Uint8Array {
  * @throws `GroupError` `GROUP_POINT_INVALID`.
  */
 export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return encodePoint(decodePoint(a).add(decodePoint(b)));
+  return addAll([a, b]);
+}
+
+/**
+ * Adds any number of commitments, each of which must be a point of the subgroup.
+ * @throws `GroupError` `GROUP_POINT_INVALID`.
+ */
+export function addAll(commitments: readonly Uint8Array[]): Uint8Array {
+  return encodePoint(commitments.reduce((sum, commitment) => sum.add(decodePoint(commitment)), ZERO));
 }
 
 /**

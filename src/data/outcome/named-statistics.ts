@@ -25,25 +25,18 @@ export interface ColumnStatistics {
   readonly banks: readonly string[];
   /** The figures of all these datasets together. */
   readonly totals: FiguresByField;
-  /** The figures of each dataset in the order of `banks`, or null if only the totals were opened. */
-  readonly each: readonly FiguresByField[] | null;
 }
 
 /** Converts opened statistics, which are positional and in units of a field's last digit, to texts by field name. */
 export function statisticsByName(schema: Schema, opened: OpenedStatistics | null): ColumnStatistics | null {
   if (!opened) return null;
-  const byField = (figures: readonly bigint[]): FiguresByField =>
-    Object.fromEntries(
-      statisticsFields(schema).map((field, i) => {
-        const scale = scaleOf(field);
-        // The figure at offset k is the sum of the values to the power k, so it has k times the field's scale.
-        const text = (k: number) => formatDecimal(figures[FIGURES * i + k]!, k * scale);
-        return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
-      }),
-    );
-  return {
-    banks: [...opened.banks],
-    totals: byField(opened.totals),
-    each: opened.each?.map(byField) ?? null,
-  };
+  const totals = Object.fromEntries(
+    statisticsFields(schema).map((field, i) => {
+      const scale = scaleOf(field);
+      // The figure at offset k is the sum of the values to the power k, so it has k times the field's scale.
+      const text = (k: number) => formatDecimal(opened.totals[FIGURES * i + k]!, k * scale);
+      return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
+    }),
+  );
+  return { banks: [...opened.banks], totals };
 }

@@ -109,8 +109,8 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 }
 
 /**
- * Column statistics that were revealed to all banks. Each bank committed to its statistics before it saw any
- * other bank's data. It is not guaranteed that a bank's statistics match its records.
+ * The totals of the banks' column statistics. Without proofs, it is not guaranteed that a bank's statistics
+ * match its records.
  *
  * @category Hosting a bank
  * @stable
@@ -123,8 +123,6 @@ export interface OpenedStatistics {
    * They are signed and below 2^511 in magnitude.
    */
   readonly totals: readonly bigint[];
-  /** The statistics of each bank, in the order of `banks`, or null if only the totals were opened. */
-  readonly each: readonly (readonly bigint[])[] | null;
 }
 
 const numbers: Codec<readonly bigint[]> = list(integerCodec, FIGURES * MAX_FIELDS, 'statistics');
@@ -133,7 +131,6 @@ const openedCodec: Codec<OpenedStatistics | null> = nullable(
   struct<OpenedStatistics>({
     banks: list(text(MAX_NAME_BYTES, 'bank'), MAX_STATISTICS_BANKS, 'banks'),
     totals: numbers,
-    each: nullable(list(numbers, MAX_STATISTICS_BANKS, 'statistics of banks')),
   }),
 );
 

@@ -81,3 +81,9 @@ export interface StatisticsOpening {
   readonly values: readonly bigint[];
   readonly blinding: bigint;
 }
+
+/**
+ * A {@link StatisticsOpening} as it is sent and added: the values, and then the blinding. It is empty unless totals
+ * go through the leader.
+ */
+export type OpeningScalars = readonly bigint[];

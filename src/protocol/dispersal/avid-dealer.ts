@@ -79,8 +79,8 @@ export interface DealtSlices {
 }
 
 /**
- * Disperses a bank's versions of disputed keys to all banks, along with its statistics as the statistics mode
- * requires. The result passes `acceptSlices` and `checkEnvelope` at every bank, and can be opened.
+ * Disperses a bank's versions of disputed keys to all banks, along with its statistics if those are
+ * secret-shared. The result passes `acceptSlices` and `checkEnvelope` at every bank, and can be opened.
  *
  * The function is deterministic in its arguments and the bank's secret vault key, so a bank that restarts
  * deals the same bytes and its one signature for the slot stays valid. All randomness is a keyed
@@ -101,8 +101,7 @@ export function dealSlices({
   ids,
   namedRows,
 }: DealSlicesOptions): DealtSlices {
-  const mode = manifest.statistics;
-  const statistics = own.statisticsCommitment(mode);
+  const statistics = own.statisticsCommitment(manifest.statistics);
   if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_OTHER_COMMITMENT' },
@@ -114,9 +113,9 @@ export function dealSlices({
   const position = { epoch, slot, dealer, draft, claims: claimsDigest(key, claims.items) };
   const context = dispersalContext(manifest, position, commitment.dataRoot);
 
-  const opens = mode === 'open' || ids.length > 0;
-  const dealt = opens ? dealPayload(manifest, own, openings, context) : null;
-  const shared = mode === 'on' ? shareStatistics(manifest, own, statistics, context) : null;
+  const dealt = ids.length > 0 ? dealPayload(manifest, own, openings, context) : null;
+  const shared =
+    manifest.totalsRoute === 'sharing' ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
     ...position,
     ...inRun(runOf(commitment)),
@@ -136,8 +135,7 @@ function dealPayload(
   { records, proof }: RecordOpenings,
   context: Uint8Array,
 ) {
-  const statistics = manifest.statistics === 'open' ? own.statistics('open') : null;
-  const parts = { records, proof, statistics };
+  const parts = { records, proof };
   const payload =
     manifest.profile === 'private'
       ? encodePadded(parts, paddedRecordLength(manifest, own))

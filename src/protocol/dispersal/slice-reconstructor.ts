@@ -226,21 +226,11 @@ export class SliceReconstructor {
     return this.#dispersals.get(dealer)?.accepted?.namedRows;
   }
 
-  /** Returns the opened statistics, or null if none were opened. */
+  /** Returns the totals of the secret-shared statistics, or null if none were opened. */
   statistics(): OpenedStatistics | null {
     const { manifest } = this.context;
     const { totals } = this.#sum;
-    const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
-    if (totals) return { banks: names(this.#summed), totals, each: null };
-    const each = [...this.#dispersals.values()].flatMap(({ dealer, opening }) =>
-      opening?.verdict === 'opened' && opening.statistics ? [{ dealer, own: opening.statistics }] : [],
-    );
-    if (each.length === 0) return null;
-    return {
-      banks: names(each.map(({ dealer }) => dealer)),
-      totals: each[0]!.own.map((_, i) => each.reduce((sum, { own }) => sum + own[i]!, 0n)),
-      each: each.map(({ own }) => own),
-    };
+    return totals && { banks: this.#summed.map((bank) => manifest.banks[bank]!.id), totals };
   }
 
   #entryOf(dealer: number, row: ConflictRow): Entry | null {

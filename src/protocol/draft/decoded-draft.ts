@@ -34,7 +34,7 @@ export interface DecodedDraft {
   /** The base's row for each row of the table whose key the base has. */
   readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
   readonly plan: DisclosurePlan;
-  /** The indices of the banks that deal under the draft, ascending. If statistics are on, all inputs deal. */
+  /** The indices of the banks that deal under the draft, ascending. If statistics are secret-shared, all inputs deal. */
   readonly dealers: readonly number[];
 }
 
@@ -56,7 +56,7 @@ export function decodeDraft(
   if (!table || !baseRows) return null;
   const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
   const dealing = new Set<number>();
-  if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
+  if (manifest.totalsRoute === 'sharing') for (const bank of inputs) dealing.add(bank);
   for (const versions of plan.dealers.values())
     for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
   return {

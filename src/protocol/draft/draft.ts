@@ -21,7 +21,11 @@ import type { TableRule } from '../../data/conflict/conflict.js';
 import type { ClassRule } from '../../data/conflict/key-class.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
-import { type SignedCommitment, signedCommitmentCodec } from '../commitment/commitment.js';
+import {
+  type OpeningScalars,
+  type SignedCommitment,
+  signedCommitmentCodec,
+} from '../commitment/commitment.js';
 
 /**
  * The part of a draft that is hashed into the agreed value. It covers the commitments and the conflict table
@@ -59,7 +63,7 @@ export interface DraftHeader {
   readonly commonRecords: number;
   /** The salted digest of the encoded conflict table. */
   readonly table: Uint8Array;
-  /** The digest of the inputs' signed commitments. */
+  /** The digest of the inputs' signed commitments and of the sum of their openings. */
   readonly commitments: Uint8Array;
   /** The salted digest of the draft's `symbols`, which are empty unless the draft is partial. */
   readonly symbols: Uint8Array;
@@ -80,6 +84,8 @@ export interface DraftProposal {
   readonly saltProof: Uint8Array;
   /** The signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
+  /** The sum of the openings of the inputs' commitments to their statistics. */
+  readonly openingSum: OpeningScalars;
   /**
    * The encoded conflict table. In a `draft` message it may be abridged: the leader leaves out the digests
    * that the receiver can compute from its own records.
@@ -146,6 +152,7 @@ export function draftCodec(banks: number): Codec<DraftProposal> {
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
     commitments: commitmentsCodec,
+    openingSum: scalarsCodec,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
   });
@@ -167,9 +174,16 @@ export function contentsCodec(banks: number): Codec<ProposalContents> {
 
 const commitmentsCodec = list(signedCommitmentCodec, MAX_BANKS, 'commitments');
 
-/** Returns the digest of the signed commitments for a draft header. */
-export function commitmentsDigest(commitments: readonly SignedCommitment[]): Uint8Array {
-  return hash('draft', concatBytes(Uint8Array.of(1), encode(commitmentsCodec, [...commitments])));
+/**
+ * Returns the digest of the signed commitments and the sum of their openings for a draft header. A bank that fetches
+ * a certified draft checks only this digest. It needs no salt, because the sum includes the blindings.
+ */
+export function commitmentsDigest(
+  commitments: readonly SignedCommitment[],
+  openingSum: OpeningScalars,
+): Uint8Array {
+  const sum = joinBytes(openingSum.map((each) => encode(scalar, each)));
+  return hash('draft', concatBytes(Uint8Array.of(1), encode(commitmentsCodec, [...commitments]), sum));
 }
 
 /** Derives the salt, 32 bytes, for the digests in a draft header that depend on records. */
@@ -247,7 +261,7 @@ export function electorateOf({
   return inputs.filter((bank) => !included.includes(bank));
 }
 
-/** Whether a draft's commitments, conflict table and symbols match the digests in its header. */
+/** Whether a draft's commitments, sum of openings, conflict table and symbols match the digests in its header. */
 export function matchesHeader(draft: DraftProposal): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
@@ -255,7 +269,7 @@ export function matchesHeader(draft: DraftProposal): boolean {
     commitments.length === header.inputs.length &&
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
     equalBytes(tableDigest(salt, table), header.table) &&
-    equalBytes(commitmentsDigest(commitments), header.commitments) &&
+    equalBytes(commitmentsDigest(commitments, draft.openingSum), header.commitments) &&
     equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)
   );
 }
@@ -330,7 +344,7 @@ export const agreedCodec: Codec<AgreedSlices> = struct<AgreedSlices>({
  * The members of a manifest that decide which slices are agreed and summed.
  * @internal
  */
-export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
+export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'totalsRoute'>;
 
 /**
  * Returns the value that consensus decides, 32 bytes: a hash of the draft, the agreed slices and the summed
@@ -353,11 +367,11 @@ export function areHoldings(holdings: readonly Holding[], dealers: readonly numb
 }
 
 /**
- * Returns the fewest dealers whose statistics are summed: a quorum, and at least f + 3. A bank can subtract
- * from the total its own figures and those of f colluding banks. With f + 3 dealers it then learns only the
+ * Returns the fewest banks whose statistics are summed: a quorum, and at least f + 3. A bank can subtract
+ * from the total its own figures and those of f colluding banks. With f + 3 banks it then learns only the
  * sum of two others; with f + 2 it would learn one bank's exact figures.
  */
-export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'faults'>): number =>
+export const minSummedBanks = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'faults'>): number =>
   Math.max(quorum, faults + 3);
 
 /**
@@ -369,7 +383,7 @@ export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | '
  *
  * Opening a sum of statistics needs f + 1 banks that hold shares from every dealer in the sum. The q banks
  * that list the most agreed holdings (lowest index first on a tie) include f + 1 honest ones, so the dealers
- * that all q list are summed. Nothing is summed if those are fewer than {@link minSummedDealers}.
+ * that all q list are summed. Nothing is summed if those are fewer than {@link minSummedBanks}.
  *
  * @param lists the holdings of each bank, sorted by dealer
  * @internal
@@ -398,7 +412,7 @@ export function agreedFrom(
  */
 export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly Holding[]): AgreedSlices {
   const dealers = holdings.map(({ dealer }) => dealer);
-  const sums = manifest.statistics === 'on' && dealers.length >= minSummedDealers(manifest);
+  const sums = manifest.totalsRoute === 'sharing' && dealers.length >= minSummedBanks(manifest);
   return { holdings, summed: sums ? dealers : [] };
 }
 
@@ -407,7 +421,7 @@ function summedOf(
   lists: ReadonlyMap<number, readonly Holding[]>,
   holdings: readonly Holding[],
 ): number[] {
-  if (manifest.statistics !== 'on') return [];
+  if (manifest.totalsRoute !== 'sharing') return [];
   const agreed = new Set(holdings.map(holdingKey));
   const held = [...lists].map(([bank, list]) => ({
     bank,
@@ -418,7 +432,7 @@ function summedOf(
   const summed = holdings
     .filter((holding) => holders.every(({ names }) => names.has(holdingKey(holding))))
     .map(({ dealer }) => dealer);
-  return summed.length >= minSummedDealers(manifest) ? summed : [];
+  return summed.length >= minSummedBanks(manifest) ? summed : [];
 }
 
 const holdingKey = ({ dealer, root }: Holding): string => `${dealer}/${toHex(root)}`;

@@ -34,6 +34,7 @@ import { WANT_TIMER } from '../proposal/draft-fetcher.js';
 import { checkSeal } from '../seal/check-seal.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter, chainMismatch } from '../seal/sealed-epoch.js';
+import { totalsOfDraft } from '../statistics/openings.js';
 import { proofStatuses } from '../statistics/proof-check.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import type { ProofStatus } from '../wire/proofs.js';
@@ -373,6 +374,8 @@ export class Finalizer {
     const hasUnprovenSummand = this.#proofs?.some(
       ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
     );
+    const statistics =
+      manifest.totalsRoute === 'leader' ? totalsOfDraft(manifest, read.draft) : reconstructor.statistics();
     return {
       schema: manifest.schema,
       faults: manifest.faults,
@@ -383,7 +386,7 @@ export class Finalizer {
       closed: read.plan.closed,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: hasUnprovenSummand ? null : reconstructor.statistics(),
+      statistics: hasUnprovenSummand ? null : statistics,
       local,
       self: column < 0 ? null : column,
       salt: manifest.oprf

@@ -84,6 +84,8 @@ function memoisedDispersal(
     return numbers.get(sharing)!;
   };
   return {
+    addCommitments: (commitments) =>
+      once('commitments', commitments, () => dispersal.addCommitments(commitments)),
     dealing: (header, context, shape, maxLength) =>
       decoded(
         'dealing',

@@ -39,7 +39,7 @@ export interface ProfileOptions {
 
 /** Selects whether the banks of a dry run prove their statistics, and the prover that they use. */
 export interface ProofOptions {
-  /** The proof mode; `none` by default. `required` uses the development keys and needs aggregate statistics. */
+  /** The proof mode; `none` by default. `required` uses the development keys and needs statistics. */
   readonly proofs?: ProofsMode;
   /** The prover, which `proofs: 'required'` needs. Real proofs are randomised, so the seed does not determine their bytes. */
   readonly prover?: DryRunProver;
@@ -49,7 +49,7 @@ export interface ProofOptions {
 export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions {
   /** The number f of Byzantine banks to tolerate; ⌊(n − 1)/3⌋ by default. */
   readonly faults?: number;
-  /** Selects which column statistics are opened. The default is `on`, but `none` under `private` without proofs. */
+  /** Selects whether the result has column totals. The default is `on`, but `none` under `private` without proofs. */
   readonly statistics?: StatisticsMode;
   /**
    * The most records of disputed or narrowly settled keys (at most 2f holders of the winner) that one bank
@@ -267,7 +267,7 @@ export async function setUpDryRun(
 ): Promise<DryRunSetup> {
   const { schema, faults, seed, epochs } = given;
   const { profile = 'shared', disclosureRateLimit, onProgress } = options;
-  // Proofs are about totals, so requiring proofs implies aggregate statistics.
+  // Proofs are about totals, so requiring proofs implies statistics.
   const implied = options.proofs === 'required' ? 'on' : defaultStatistics(profile);
   const statistics = choiceOption('statistics', options.statistics ?? implied, STATISTICS_MODES);
   const hasLimit = disclosureRateLimit !== undefined;

@@ -30,6 +30,7 @@ import {
   saltedRoot,
 } from '../draft/draft.js';
 import { isMadeUnder, type VerifiedNewView } from '../draft/new-view.js';
+import { isValidOpeningSum } from '../statistics/openings.js';
 import type { DraftMessage } from '../wire/messages.js';
 import { areInclusionRequestsBounded, differencesInRows, type InclusionTracker } from './inclusion.js';
 
@@ -42,6 +43,7 @@ export type DraftRefusal =
   | 'header-mismatch'
   | 'mixed-runs'
   | 'commitment-invalid'
+  | 'opening-sum-wrong'
   | 'own-commitment-wrong'
   | 'ids-collide'
   | 'table-malformed'
@@ -86,6 +88,7 @@ export function checkDraft(
       return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
+  if (!isValidOpeningSum(context, draft.commitments, draft.openingSum)) return 'opening-sum-wrong';
   if (!decoded) return 'table-malformed';
   const partial = isPartial(manifest, header.inputs);
   if (draft.symbols.length > (partial ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';

@@ -42,6 +42,7 @@ import type { VersionDifferences } from '../commitment/records-digest.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
 import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from '../draft/draft.js';
+import { isValidOpening, ownOpening } from '../statistics/openings.js';
 import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
 import { inclusionRequestStatement } from '../wire/statements.js';
 import { addSymbols } from './sketch-exchange.js';
@@ -125,6 +126,8 @@ export class InclusionTracker {
     const attempt = `${bank}/${from}`;
     if (this.#attempts.has(attempt)) return null;
     this.#attempts.add(attempt);
+    // The opening is unsigned, so a bad one counts only against the bank that delivered it.
+    if (!this.#hasValidOpening(request)) return 'inclusion-request-malformed';
     const common = this.#sketchOf(decoded.draft.header.commonRoot, decoded);
     const differences = decodeInclusionRequest(this.context, decoded, common, request);
     if (!differences) return 'inclusion-request-malformed';
@@ -170,6 +173,7 @@ export class InclusionTracker {
     return inclusionRequests.every((request, i) => {
       if (request.commitment.bank !== included[i] || request.slot.view !== slot.view) return false;
       if (!this.#isSigned(request)) return false;
+      if (!this.#hasValidOpening(request)) return false;
       return matchesInclusionRequest(this.context, decoded, this.#sketchOf(commonRoot, decoded), request);
     });
   }
@@ -188,6 +192,10 @@ export class InclusionTracker {
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
     return verifyAndObserve(this.context, bank, inclusionRequestStatement(request), signature);
+  }
+
+  #hasValidOpening({ commitment, opening }: InclusionRequest): boolean {
+    return isValidOpening(this.context.manifest, commitment, opening);
   }
 
   #outside(inputs: readonly number[]): number[] {
@@ -264,7 +272,9 @@ export function makeInclusionRequest(
   const { records, rows } = recordsIn(own, decoded);
   const request = { epoch: chain.epoch, slot: decoded.draft.header.slot, commitment, records, rows, symbols };
   const statement = inclusionRequestStatement(request);
-  return wal.permits(statement) ? { ...request, signature: wal.sign(statement) } : null;
+  return wal.permits(statement)
+    ? { ...request, opening: ownOpening(context), signature: wal.sign(statement) }
+    : null;
 }
 
 /**
@@ -472,6 +482,7 @@ export function areInclusionRequestsBounded(
   const bytes = MAX_SYMBOL_LENGTH * Math.min(maxRequestSymbols(rows.size), forBothDatasets);
   return (
     inclusionRequests.length === included.length &&
+    inclusionRequests.every(({ opening }) => opening.length <= draft.openingSum.length) &&
     inclusionRequests.every(
       (each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size,
     )

@@ -16,6 +16,7 @@ import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import {
   commitmentStatement,
   isCommitmentFor,
+  type OpeningScalars,
   type SignedCommitment,
   verifyCommitment,
 } from '../commitment/commitment.js';
@@ -47,6 +48,7 @@ import {
   type VerifiedNewView,
   verifyViewProofs,
 } from '../draft/new-view.js';
+import { addOpenings, isValidOpening, ownOpening } from '../statistics/openings.js';
 import type { DraftMessage, InclusionRequest, MessageOf } from '../wire/messages.js';
 import { sketchRequestStatement, sketchStatement } from '../wire/statements.js';
 import type { Attester } from './attester.js';
@@ -139,6 +141,7 @@ export class Proposer {
     );
     this.#collector.addOwn(commitment);
     this.#builder = new DraftBuilder(context, this.#newView, this.#collector);
+    this.#builder.setOpening(self, ownOpening(context));
     const newView = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
     const signature = wal.sign(newViewStatement(newView));
     sender.broadcast({ type: 'new-view', ...newView, justification, signature });
@@ -148,7 +151,7 @@ export class Proposer {
   /** Handles a bank's commitment with the first part of its sketch. Returns false if it is invalid. */
   onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
     const { manifest, suite, chain, own } = this.context;
-    const { commitment, sketch } = message;
+    const { commitment, opening, sketch } = message;
     if (commitment.bank !== from || !isCommitmentFor(commitment, chain.epoch, own.base) || sketch.part !== 0)
       return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
@@ -159,6 +162,8 @@ export class Proposer {
     // reproposal.
     if (this.justification?.certificate) return true;
     if (this.#lastDraft || this.#collector.commitment(from)) return true;
+    if (!isValidOpening(manifest, commitment, opening)) return false;
+    this.#builder.setOpening(from, opening);
     this.#progress(from, this.#collector.add(from, commitment, sketch));
     return true;
   }
@@ -369,6 +374,8 @@ const isAttester = (header: DraftHeader, { missing }: AttestationTally, bank: nu
 class DraftBuilder {
   /** The requests of the banks that drafts of this view include by request, by bank. */
   readonly #inclusionRequests = new Map<number, InclusionRequest>();
+  /** The valid opening of each commitment in the collector, by bank. */
+  readonly #openings = new Map<number, OpeningScalars>();
 
   constructor(
     private readonly context: EpochContext,
@@ -376,9 +383,15 @@ class DraftBuilder {
     private readonly collector: SketchCollector,
   ) {}
 
+  /** Stores the valid opening of a bank's commitment. */
+  setOpening(bank: number, opening: OpeningScalars): void {
+    this.#openings.set(bank, opening);
+  }
+
   /** Makes a bank available to later drafts, as its inclusion request describes it. */
   include({ request, differences }: ValidInclusionRequest): void {
     this.collector.include(request.commitment, differences);
+    this.setOpening(request.commitment.bank, request.opening);
     this.#inclusionRequests.set(request.commitment.bank, request);
   }
 
@@ -413,6 +426,7 @@ class DraftBuilder {
     const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
     const common = own.common(this.newView.sketchKey, new Set(rows.keys()));
     const commitments = inputs.map((bank) => this.collector.commitment(bank)!);
+    const openingSum = addOpenings(inputs.map((bank) => this.#openings.get(bank)!));
     const symbols = isPartial(manifest, inputs)
       ? commonSketch(this.context, { newView: this.newView, rows }).symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
@@ -430,11 +444,11 @@ class DraftBuilder {
       commonRoot: saltedRoot(salt, common.root),
       commonRecords: common.size,
       table: tableDigest(salt, encodedTable),
-      commitments: commitmentsDigest(commitments),
+      commitments: commitmentsDigest(commitments, openingSum),
       symbols: symbolsDigest(salt, symbols),
     };
     return {
-      draft: { header, saltProof, commitments, table: encodedTable, symbols },
+      draft: { header, saltProof, commitments, openingSum, table: encodedTable, symbols },
       inclusionRequests: included.map((bank) => this.#inclusionRequests.get(bank)!),
       rows: table.rows,
     };

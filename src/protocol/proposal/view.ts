@@ -35,6 +35,7 @@ import {
 } from '../draft/draft.js';
 import { newViewStatement, type VerifiedNewView, verifyViewProofs } from '../draft/new-view.js';
 import { badProof } from '../evidence/proof-evidence.js';
+import { ownOpening } from '../statistics/openings.js';
 import { requiresProving } from '../statistics/rows.js';
 import type { DraftMessage, ForwardedDraft, MessageOf, NewViewMessage } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proofs.js';
@@ -268,7 +269,7 @@ export class View {
     const sketch = responder.first();
     state.role = sketch ? { kind: 'responder', responder } : { kind: 'passive' };
     if (!sketch) return;
-    const answer = { commitment: commitment(), sketch };
+    const answer = { commitment: commitment(), opening: ownOpening(this.context), sketch };
     this.context.sender.send(this.#leader, { type: 'commitment', ...answer });
   }
 

@@ -31,7 +31,7 @@ import {
   type DraftHeader,
   draftDigest,
   draftHeaderCodec,
-  minSummedDealers,
+  minSummedBanks,
 } from '../draft/draft.js';
 import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
 
@@ -233,7 +233,7 @@ export function checkSealWith(
       'it lists slices of banks that are not inputs',
     );
   const { summed } = agreed;
-  if (summed.length > 0 && summed.length < minSummedDealers(manifest))
+  if (summed.length > 0 && summed.length < minSummedBanks(manifest))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the totals are over too few banks');
   const value = agreedValue(draftDigest(header), agreed);
   if (commit.phase !== 'commit' || commit.epoch !== header.epoch || !equalBytes(commit.value, value))

@@ -30,8 +30,8 @@ export interface AcceptedSlices extends SlicesId {
   readonly commitment: SignedCommitment;
   readonly dispersal: Dispersal | null;
   /**
-   * The VSS commitments against which shares of the statistics are checked. Null unless the mode is
-   * `on`.
+   * The VSS commitments against which shares of the statistics are checked. Null unless statistics are
+   * secret-shared.
    */
   readonly statistics: SharingCommitments | null;
   /**
@@ -44,12 +44,10 @@ export interface AcceptedSlices extends SlicesId {
 /**
  * The reasons to reject a slices header. An honest bank never signs such a header along with such a
  * commitment.
- * - `dispersal-missing`, `dispersal-needless`: a payload must be dispersed exactly when versions or, in mode
- * `open`, statistics are opened.
+ * - `dispersal-missing`, `dispersal-needless`: a payload must be dispersed exactly when versions are opened.
  * - `dispersal-invalid`: the dispersal has the wrong shape, is too long for its claims, or has invalid key
  * commitments.
- * - `statistics-missing`, `statistics-needless`: statistics must be shared in mode `on`, and only
- * then.
+ * - `statistics-missing`, `statistics-needless`: statistics must be shared exactly if totals use secret sharing.
  * - `statistics-invalid`: the VSS commitments are not those of a sharing of degree f.
  * - `other-statistics`: the shared values are not those that the dealer committed to.
  */
@@ -87,11 +85,11 @@ export function acceptSlices(
   header: SlicesHeader,
   commitment: SignedCommitment,
 ): AcceptedSlices | HeaderFault {
-  const mode = manifest.statistics;
-  const opens = mode === 'open' || !equalBytes(header.claims, NO_CLAIMS);
+  const shares = manifest.totalsRoute === 'sharing';
+  const opens = !equalBytes(header.claims, NO_CLAIMS);
   if (opens !== (header.dispersal !== null)) return opens ? 'dispersal-missing' : 'dispersal-needless';
-  if (header.statistics && mode !== 'on') return 'statistics-needless';
-  if (!header.statistics && mode === 'on') return 'statistics-missing';
+  if (header.statistics && !shares) return 'statistics-needless';
+  if (!header.statistics && shares) return 'statistics-missing';
 
   const { epoch, slot, dispersal } = header;
   const namedRows = manifest.proofs && header.statistics?.at(-1);
@@ -187,7 +185,7 @@ export function openSlices(
   slices: readonly Slice[],
   claims: ClaimedVersions,
 ): SlicesOpening {
-  if (!dispersal) return { verdict: 'opened', entries: [], statistics: null };
+  if (!dispersal) return { verdict: 'opened', entries: [] };
   const opening = open(dispersal, slices);
   return opening.verdict === 'opened' ? checkPayload(manifest, commitment, claims, opening.payload) : opening;
 }

@@ -81,13 +81,12 @@ export interface SlicesHeader {
   /** The `claimsDigest` of the versions that the dealer opens, 32 bytes. */
   readonly claims: Uint8Array;
   /**
-   * The header of the dispersed payload. Null if the dealer opens no version and the statistics mode is not
-   * `open`.
+   * The header of the dispersed payload. Null if the dealer opens no version.
    */
   readonly dispersal: DispersalHeader | null;
   /**
    * The f + 1 VSS commitments to the dealer's statistics, followed by its `namedRowsDigest` if proofs are
-   * required. Null unless the statistics mode is `on`.
+   * required. Null unless statistics are secret-shared.
    */
   readonly statistics: readonly Uint8Array[] | null;
 }

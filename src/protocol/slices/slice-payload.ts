@@ -5,9 +5,7 @@ import {
   longestOpening,
   MAX_DEPTH,
   MAX_PAYLOAD,
-  openedStatisticsLength,
   PAYLOAD_OVERHEAD,
-  statisticsWidth,
 } from '../../consortium/manifest/payload-size.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import {
@@ -18,15 +16,12 @@ import {
   encodingError,
   fixed,
   list,
-  nullable,
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { scalar } from '../../crypto/groups/scalars.js';
 import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
 import { verifyMultiproof } from '../../crypto/merkle/verify.js';
-import * as pedersen from '../../crypto/sharing/pedersen.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
 import {
   decodeWireRecord,
@@ -35,9 +30,8 @@ import {
   withoutOprfElements,
 } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { scalarsToStatistics } from '../../data/records/statistics.js';
 import { KEY_ID_LENGTH, SketchKey } from '../../data/sketch/sketch-key.js';
-import type { Commitment, OpenedRecord, StatisticsOpening } from '../commitment/commitment.js';
+import type { Commitment, OpenedRecord } from '../commitment/commitment.js';
 import type { ClaimedVersions } from './slice-header.js';
 
 /** The data that a dealer disperses: records, with the proof that its commitment covers them. */
@@ -46,18 +40,12 @@ export interface Payload {
   readonly records: readonly OpenedRecord[];
   /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
   readonly proof: readonly Uint8Array[];
-  /** The dealer's statistics. Null unless the statistics mode is `open`. */
-  readonly statistics: StatisticsOpening | null;
 }
 
 const recordCodec = struct<OpenedRecord>({
   index: varint,
   salt: fixed(32, 'salt'),
   record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
-});
-const statisticsCodec = struct<StatisticsOpening>({
-  values: list(scalar, pedersen.MAX_VALUES, 'statistics'),
-  blinding: scalar,
 });
 
 /**
@@ -68,7 +56,6 @@ export function payloadCodec(records: number): Codec<Payload> {
   return struct<Payload>({
     records: list(recordCodec, records, 'records'),
     proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof'),
-    statistics: nullable(statisticsCodec),
   });
 }
 
@@ -106,13 +93,9 @@ export function decodePadded(records: number, padded: Uint8Array): Payload {
  * its receivers store and send to each other.
  * @internal
  */
-export function payloadLimit(
-  { schema, statistics, oprf }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,
-  records: number,
-): number {
+export function payloadLimit({ schema, oprf }: Pick<Manifest, 'schema' | 'oprf'>, records: number): number {
   const each = longestOpening(schema) + oprfElementBytes({ oprf });
-  const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
-  return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
+  return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each);
 }
 
 /**
@@ -123,26 +106,22 @@ export const recordLeaf = ({ salt, record }: Pick<OpenedRecord, 'salt' | 'record
   leafHash(concatBytes(salt, record));
 
 /** The ways in which a payload can be invalid. Each proves the dealer faulty; see {@link checkPayload}. */
-export type PayloadFault = 'malformed' | 'not-under-root' | 'false-statistics' | 'contradicts-claims';
+export type PayloadFault = 'malformed' | 'not-under-root' | 'contradicts-claims';
 
 /** The contents of a valid payload. */
 export interface OpenedPayload {
   readonly verdict: 'opened';
   /** The opened records, in the order of the claims. */
   readonly entries: readonly Entry[];
-  /** The dealer's statistics as signed integers. Null unless the statistics mode is `open`. */
-  readonly statistics: readonly bigint[] | null;
 }
 
 /**
  * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
  * order:
- * - `malformed`: the bytes do not decode, or the number of records or statistics does not fit the claims,
- * mode and schema.
+ * - `malformed`: the bytes do not decode, or the number of records does not fit the claims.
  * - `not-under-root`: the records are not at distinct indices under the data root, in a tree of the committed
  * size.
  * - `malformed` again: a record is under the root but does not fit the schema.
- * - `false-statistics`: the statistics do not open the dealer's commitment.
  * - `contradicts-claims`: the records or their OPRF elements are not those that the dealer claimed to hold.
  *
  * Never throws. It does not show that a record is true, or that it is the only one that the bank committed to
@@ -159,17 +138,14 @@ export function checkPayload(
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
   const parts = unlessRefused(() => decodePadded(count, payload));
-  if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
+  if (parts?.records.length !== count) return { verdict: 'malformed' };
   if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
   const entries = parts.records.map(({ record }) => decodeWireRecord(manifest, record));
   if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
-  const { statistics } = parts;
-  if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
-    return { verdict: 'false-statistics' };
   const key = new SketchKey(claims.key);
   const asClaimed = (entry: Entry, i: number) => isRecordOfItem(key, entry, claims.items[i]!);
   if (!entries.every(asClaimed)) return { verdict: 'contradicts-claims' };
-  return { verdict: 'opened', entries, statistics: statistics && scalarsToStatistics(statistics.values) };
+  return { verdict: 'opened', entries };
 }
 
 /**
@@ -179,17 +155,6 @@ export function checkPayload(
 export function isRecordOfItem(key: SketchKey, { keyDigest, digest }: Entry, item: Uint8Array): boolean {
   const from = isBaseRowId(item) ? KEY_ID_LENGTH : 0;
   return equalBytes(key.item(keyDigest, digest).subarray(from), item.subarray(from));
-}
-
-/** Returns whether the payload has exactly the parts that the claims and the statistics mode require. */
-function isComplete(
-  { schema, statistics: mode }: Manifest,
-  { items }: ClaimedVersions,
-  payload: Payload,
-): boolean {
-  const { records, statistics } = payload;
-  const width = mode === 'open' ? statisticsWidth(schema) : undefined;
-  return records.length === items.length && statistics?.values.length === width;
 }
 
 function isUnderRoot(

@@ -4,7 +4,8 @@
  *
  * Each dealer shares its statistics with polynomials of degree f. The first commitment of the sharing is the statistics commitment
  * that the bank signed for the epoch. After the decision each bank releases only the sum of its shares, and any f + 1 valid sums
- * give the totals. The other files of this folder add optional Groth16 proofs that the shared statistics fit the dealer's records.
+ * give the totals. `openings.ts` is the cheaper way for banks that need not hide their figures. The other files of this
+ * folder add optional Groth16 proofs that the shared statistics fit the dealer's records.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';

@@ -170,6 +170,7 @@ export function messageCodec(banks: number): Codec<Message> {
     epoch: varint,
     slot: slotCodec,
     commitment: signedCommitmentCodec,
+    opening: scalarsCodec,
     records: fixed(32, 'records'),
     rows: list(fixed(SKETCH_ITEM_LENGTH, 'row'), MAX_TABLE_ROWS, 'rows'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -200,6 +201,7 @@ export function messageCodec(banks: number): Codec<Message> {
     'new-view': newView,
     commitment: struct<CommitmentMessage>({
       commitment: signedCommitmentCodec,
+      opening: scalarsCodec,
       sketch: sketchPart,
     }),
     'sketch-request': struct<SketchRequestMessage>({

@@ -11,7 +11,7 @@ import type { Slot } from '../../consortium/signing/slot.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import type { Totals } from '../../data/outcome/outcome.js';
-import type { SignedCommitment } from '../commitment/commitment.js';
+import type { OpeningScalars, SignedCommitment } from '../commitment/commitment.js';
 import type { Acknowledgement, Attestations, EpochVote } from '../draft/attestations.js';
 import type { DraftHeader, DraftProposal, ProposalContents } from '../draft/draft.js';
 import type { Evidence } from '../evidence/format.js';
@@ -77,6 +77,8 @@ export interface SketchPart {
 export interface CommitmentMessage {
   /** The commitment, which is the same in every view of an epoch. */
   readonly commitment: SignedCommitment;
+  /** The opening of the commitment's statistics. No signature covers it. */
+  readonly opening: OpeningScalars;
   /** Part 0 of the sketch of the committed records. */
   readonly sketch: SketchPart;
 }
@@ -151,6 +153,8 @@ export interface InclusionRequest {
   readonly slot: Slot;
   /** The sender's commitment, as the draft would have listed it. */
   readonly commitment: SignedCommitment;
+  /** The opening of the commitment's statistics. No signature covers it. */
+  readonly opening: OpeningScalars;
   /**
    * The digest of all the sender's records under the sketch key, 32 bytes. The records that `rows` and
    * `symbols` describe must match it.

@@ -71,7 +71,7 @@ export function inclusionRequestStatement({
   records,
   rows,
   symbols,
-}: Omit<InclusionRequest, 'signature'>): Statement {
+}: Omit<InclusionRequest, 'signature' | 'opening'>): Statement {
   return {
     type: 'amendment',
     epoch,

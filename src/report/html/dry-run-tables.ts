@@ -3,11 +3,9 @@ import {
   BYZANTINE_STATE_NOTE,
   evidenceOf,
   isAttacker,
-  outlierInWords,
   type ShownState,
   STATE_MEANING,
   STATE_WORD,
-  STATISTICS_IN_WORDS,
   shortRoot,
   shownState,
 } from '../text/bank-words.js';
@@ -78,19 +76,18 @@ const meaningOf = (state: ShownState, keys: number): string =>
     ? 'sealed the common result, but was outvoted on unusually many keys'
     : STATE_MEANING[state];
 
-/** Renders the opened column statistics and any outliers. */
-export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<Report['statistics']>): Html {
+/** Renders the opened column statistics. */
+export function statisticsTable({ banks, fields }: NonNullable<Report['statistics']>): Html {
   const rows = fields.map(
     ({ field, count, sum, mean }) =>
       html`<tr><td>${field}</td>${decimalCell(count)}${decimalCell(sum)}${decimalCell(mean)}</tr>`,
   );
-  const odd = outliers.map((outlier) => html`<li>${outlierInWords(outlier)}</li>`);
-  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. A bank’s figures are proven to match its records only if the manifest requires proofs. An honest bank can be an outlier.</p>`;
+  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, as each committed to them. A bank’s figures are proven to match its records only if the manifest requires proofs.</p>`;
   const shown =
     fields.length === 0
       ? html`<p>No field outside the key is a number.</p>`
       : dataTable(['Field', ['Values'], ['Sum'], ['Mean']], rows, 'Column statistics');
-  return html`${intro}${shown}${odd.length === 0 ? html`` : html`<ul>${odd}</ul>`}`;
+  return html`${intro}${shown}`;
 }
 
 /** Renders one row of figures for each epoch. */

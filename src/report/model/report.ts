@@ -130,15 +130,6 @@ export interface StatisticsReport {
     readonly sum: string;
     readonly mean: string | null;
   }[];
-  /**
-   * The banks whose figures lie far from the others'; empty unless the mode is `open`. An honest bank can
-   * be an outlier, and a Byzantine bank need not be one.
-   */
-  readonly outliers: readonly {
-    readonly bank: string;
-    readonly field: string;
-    readonly figure: 'count' | 'mean';
-  }[];
 }
 
 /**

@@ -1,11 +1,10 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import { statisticsOutliers } from '../../data/records/outliers.js';
 import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/records/statistics.js';
 import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
-import { minSummedDealers } from '../../protocol/draft/draft.js';
+import { minSummedBanks } from '../../protocol/draft/draft.js';
 import type { StatisticsReport } from './report.js';
 
 /**
@@ -19,7 +18,7 @@ export function statisticsWithheld(
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'on' || !outcome || outcome.statistics) return null;
-  const least = minSummedDealers(manifest);
+  const least = minSummedBanks(manifest);
   return banks.length < least
     ? `no totals: with ${banks.length} banks they would reveal one bank’s figures; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were available, so their sum would reveal one bank’s figures`;
@@ -34,7 +33,6 @@ export function statisticsReport(
 ): StatisticsReport | null {
   if (!opened) return null;
   const fields = statisticsFields(schema);
-  const outliers = opened.each ? statisticsOutliers(opened.each, fields) : [];
   return {
     mode: parameters.statistics,
     banks: opened.banks,
@@ -47,6 +45,5 @@ export function statisticsReport(
         mean: count > 0n ? redactValue(field, formatValue(field, divideHalfEven(sum, count))) : null,
       };
     }),
-    outliers: outliers.map(({ bank, field, figure }) => ({ bank: opened.banks[bank]!, field, figure })),
   };
 }

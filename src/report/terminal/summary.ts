@@ -6,11 +6,9 @@ import {
   evidenceOf,
   excessInWords,
   isAttacker,
-  outlierInWords,
   type ShownState,
   STATE_MARK,
   STATE_WORD,
-  STATISTICS_IN_WORDS,
   shortRoot,
   shownState,
   suspicionInWords,
@@ -396,11 +394,11 @@ const MAX_FIELDS = 6;
 
 function statisticsFacts(statistics: Report['statistics']): Fact[] {
   if (statistics === null) return [];
-  const { mode, banks, fields, outliers } = statistics;
+  const { banks, fields } = statistics;
   if (fields.length === 0) return [['Statistics', 'none: no field outside the key is a number']];
   const rest = fields.length - MAX_FIELDS;
   const lines = [
-    `over all records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}`,
+    `over all records of ${counted(banks.length, 'bank')}`,
     ...fields
       .slice(0, MAX_FIELDS)
       .map(
@@ -408,7 +406,6 @@ function statisticsFacts(statistics: Report['statistics']): Fact[] {
           `${field}: ${groupedText(count)} values, sum ${groupedText(sum)}, mean ${groupedText(mean ?? 'none')}`,
       ),
     ...(rest > 0 ? [`and ${counted(rest, 'other field')}`] : []),
-    ...outliers.map(outlierInWords),
   ];
   return listed('Statistics', lines);
 }

@@ -1,17 +1,9 @@
 // The wording of banks' states, evidence and suspicions, shared by the terminal, the report page and the
 // operator page.
 
-import type { StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { BreakPattern } from '../../data/advice/patterns.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import type {
-  BankReport,
-  BankState,
-  DifferenceReport,
-  Report,
-  StatisticsReport,
-  SuspicionReport,
-} from '../model/report.js';
+import type { BankReport, BankState, DifferenceReport, Report, SuspicionReport } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
 /** The state of a bank as it is displayed. A known attacker is never displayed as `agreed`. */
@@ -100,13 +92,6 @@ const FAULTS: Readonly<Record<string, string>> = {
   'false-attestation': 'attested records that its own opened records contradict',
 };
 
-/** The description of each mode of column statistics. */
-export const STATISTICS_IN_WORDS: Readonly<Record<StatisticsMode, string>> = {
-  none: 'not published',
-  on: 'published as totals only',
-  open: 'published for each bank',
-};
-
 /** Describes how many banks there are and how many may be Byzantine. */
 export function toleranceInWords(banks: number, faults: number): string {
   const all = counted(banks, 'bank');
@@ -129,11 +114,6 @@ export function excessInWords({
 /** Returns the first digits of a bank's result root, or `none` if the bank did not seal a result. */
 export const shortRoot = ({ resultRoot }: Pick<BankReport, 'resultRoot'>): string =>
   resultRoot?.slice(0, 8) ?? 'none';
-
-/** Describes a bank whose statistics are unusual. */
-export function outlierInWords({ bank, field, figure }: StatisticsReport['outliers'][number]): string {
-  return `${bank}: its ${figure} of ${field} lies far from the others’`;
-}
 
 /** Describes a suspicion in words that cannot be mistaken for a proof. */
 export function suspicionInWords({ bank, reason, by }: SuspicionReport): string {

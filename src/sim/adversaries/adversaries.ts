@@ -59,6 +59,14 @@ import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
 import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusion.js';
 import { forgeVrf, forkSchedule, grindSchedule, swapJustification } from './strategies/leader-election.js';
 import { crash, delay, selectiveSend, silent } from './strategies/omission.js';
+import {
+  badOpening,
+  cancellingOpenings,
+  falseSum,
+  overlongOpening,
+  slanderedOpening,
+  swappedSum,
+} from './strategies/openings.js';
 import { badServer, budgetThief, falseOprfElement, oldKey } from './strategies/oprf.js';
 import { staleRun } from './strategies/runs.js';
 import { falseRowCommitment, forgeProof, forgeStats, withholdProof } from './strategies/statistics.js';
@@ -146,6 +154,12 @@ const BUILT_IN = {
   'slow-base': slowBase,
   'base-beggar': baseBeggar,
   'withheld-result': withheldResult,
+  'bad-opening': badOpening,
+  'overlong-opening': overlongOpening,
+  'cancelling-openings': cancellingOpenings,
+  'false-sum': falseSum,
+  'swapped-sum': swappedSum,
+  'slandered-opening': slanderedOpening,
 };
 
 /**

@@ -112,6 +112,8 @@ export interface SimulatedConsortiumOptions extends ResultRules {
   readonly checkPrivacy?: boolean;
   /** True skips the checks that recompute the result from all records: of inclusion, the result and disclosure. */
   readonly skipsRecomputation?: boolean | undefined;
+  /** True secret-shares statistics even where they would go through the leader. */
+  readonly sharesStatistics?: boolean | undefined;
   /** The keys of each bank. By default they are derived from the seed. */
   readonly keys?: readonly BankKeys[];
   /** Keeps the derived keys by the bank's name, for further runs with the same seed. */

@@ -40,7 +40,7 @@ import { BankNode } from './bank-node.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
 import { OprfRounds } from './oprf-rounds.js';
 import type { CrashPoint } from './process.js';
-import { withVoteRoute } from './vote-route.js';
+import { withSecretSharing, withVoteRoute } from './routes.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */
 const DEFAULT_PATIENCE = 2000;
@@ -107,7 +107,13 @@ export class SimulatedConsortium {
         oprf: options.oprf,
         proofs: options.proofs && dryRunProofTerms(options.proofs, schema, network.deltaMs),
       });
-    this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };
+    this.consortium = {
+      ...consortium,
+      manifest: withVoteRoute(
+        options.sharesStatistics ? withSecretSharing(consortium.manifest) : consortium.manifest,
+        options.voteRoute,
+      ),
+    };
     const { manifest, secrets } = this.consortium;
     const chain = options.chain ?? genesisChain(manifest);
     this.#firstEpoch = chain.epoch;

@@ -27,6 +27,7 @@ import { FreshnessChecker } from './freshness.js';
 import { type EpochFacts, GroundTruth } from './ground-truth.js';
 import { checkInputs, checkVersions, findOutliers, SlotChecker } from './inclusion.js';
 import { ScheduleChecker } from './leader-schedule.js';
+import { OpeningChecker } from './openings.js';
 import { PrivacyChecker } from './privacy.js';
 import { RecoveryChecker } from './recovery.js';
 import { checkRows, haveSameBlocks, type RemainingRows, withoutUnanimous } from './result.js';
@@ -105,6 +106,7 @@ export class InvariantChecker {
   readonly #accountability: AccountabilityChecker;
   readonly #evidence: EvidenceChecker;
   readonly #responses: ResponseRateChecker;
+  readonly #openings: OpeningChecker;
   readonly #privacy: PrivacyChecker | undefined;
   readonly #bases: BaseChecker | undefined;
 
@@ -123,6 +125,7 @@ export class InvariantChecker {
     this.#accountability = new AccountabilityChecker(facts, this.#alarm);
     this.#evidence = new EvidenceChecker(facts, this.#alarm);
     this.#responses = new ResponseRateChecker(facts, this.#alarm);
+    this.#openings = new OpeningChecker(facts, this.#alarm);
     this.#privacy = facts.privacy && new PrivacyChecker(facts, facts.privacy, this.#alarm);
     if (facts.bases && !facts.skipsRecomputation)
       this.#bases = new BaseChecker(facts, facts.bases, this.#alarm);
@@ -230,6 +233,7 @@ export class InvariantChecker {
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'reconcile') this.#bases?.onRequest(bank, output.request);
     if (output.type === 'sealed') this.#freshness.onSealed(output);
+    if (output.type === 'sealed') this.#openings.onSealed(output);
     if (output.type === 'sealed') this.#onSealed(bank, output);
     if (output.type === 'sealed')
       checkProofs(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
@@ -239,6 +243,7 @@ export class InvariantChecker {
 
   /** Checks a message at the moment it is sent. Only messages of honest banks can cause violations. */
   onMessage(from: number, to: number, message: Message): void {
+    this.#openings.onMessage(from, message);
     this.#privacy?.onMessage(from, to, message);
     if (isEpochMessage(message) && epochOf(message) === this.#epoch) {
       this.#symbols.onMessage(from, to, message);

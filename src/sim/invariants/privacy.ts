@@ -117,10 +117,9 @@ export class PrivacyChecker {
   /** Opens the dealings of all epochs so far, and checks who has enough shares of those that hold protected records. */
   check(): void {
     for (const [epoch, { dispersals }] of this.#epochs)
-      for (const [dealer, dispersal] of dispersals)
+      for (const dispersal of dispersals.values())
         for (const root of dispersal.roots)
-          for (const dealing of this.#dealings.get(root) ?? [])
-            this.#checkDealing(epoch, dealer, dispersal, dealing);
+          for (const dealing of this.#dealings.get(root) ?? []) this.#checkDealing(epoch, dispersal, dealing);
   }
 
   /** Checks a leaf of a base. Its record must stem from an epoch in which enough honest banks held the key. */
@@ -192,13 +191,11 @@ export class PrivacyChecker {
     return dispersals.get(dealer);
   }
 
-  #checkDealing(epoch: number, dealer: number, { roots, slices }: DealerTraffic, dealing: Dispersal): void {
+  #checkDealing(epoch: number, { roots, slices }: DealerTraffic, dealing: Dispersal): void {
     const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
     const payload = decodePadded(MAX_CLAIMS, opening.payload);
-    if (payload.statistics && !this.privacy.opensStatistics)
-      this.#report(`${this.#name([dealer])} deals statistics that the consortium did not choose`);
     const entries = payload.records.flatMap(({ record }) => this.#protectedEntry(epoch, record) ?? []);
     if (entries.length === 0) {
       roots.delete(toHex(dealing.header.fragmentRoot));

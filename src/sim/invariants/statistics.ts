@@ -16,17 +16,12 @@ export function checkStatistics(
   { statistics }: ReconcileRequest,
 ): string[] {
   if (!statistics) return [];
-  const { banks, totals, each } = statistics;
+  const { banks, totals } = statistics;
   const indices = banks.map((id) => ids.indexOf(id));
   const own = indices.map((bank) => (honest.includes(bank) ? figuresOf(schema, datasets[bank]!) : null));
-  const faults = (each ?? []).flatMap((figures, i) =>
-    own[i]?.some((figure, f) => figure !== figures[f]) ? [`was given false statistics of ${banks[i]}`] : [],
-  );
   const whole = own.flatMap((figures) => figures ?? []).length === totals.length * banks.length;
   const sums = totals.map((_, f) => own.reduce((sum, figures) => sum + (figures?.[f] ?? 0n), 0n));
-  if (whole && sums.some((sum, f) => sum !== totals[f]))
-    faults.push('was given false totals of honest banks');
-  return faults;
+  return whole && sums.some((sum, f) => sum !== totals[f]) ? ['was given false totals of honest banks'] : [];
 }
 
 /** A cache of each dataset's figures, since all banks are given the same statistics. */

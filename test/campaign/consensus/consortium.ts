@@ -11,7 +11,7 @@ import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { withVoteRoute } from '../../../src/sim/hosts/vote-route.js';
+import { withVoteRoute } from '../../../src/sim/hosts/routes.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** A consortium for consensus on opaque values, with simulated signatures. */

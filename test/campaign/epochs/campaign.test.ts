@@ -46,8 +46,8 @@ describe('the scenarios of seeds', () => {
     }
   });
 
-  it('cover all 16 protocol variants, each over several epochs', () => {
-    expect(VARIANTS).toHaveLength(16);
+  it('cover all 12 protocol variants, each over several epochs', () => {
+    expect(VARIANTS).toHaveLength(12);
     expect(new Set(drawn.map(variantOf))).toEqual(new Set(VARIANTS));
     expect(Math.min(...drawn.map(({ epochs }) => epochs))).toBe(2);
   });
@@ -185,7 +185,9 @@ describe('whole epochs with real cryptography', () => {
       seed: 986,
       records: 1,
       divergence: 0,
-      statistics: 'open',
+      statistics: 'on',
+      // With proofs, every bank deals.
+      provenRows: 1024,
       latencyMs: 50,
       reorder: 0.5,
       partitions: [{ fromMs: 2325, untilMs: 3216, groups: [[0], [2, 3], [1]] }],
@@ -232,7 +234,7 @@ describe('shrink', () => {
   const large: Scenario = {
     ...calm,
     scattered: 0.3,
-    statistics: 'open',
+    statistics: 'on',
     banks: 7,
     faults: 2,
     epochs: 2,

@@ -44,12 +44,28 @@ const LEADING: ReadonlySet<string> = new Set([
   'stale-certificate',
   'swap-justification',
   'false-abridgement',
+  'false-sum',
+  'swapped-sum',
+  'slandered-opening',
   'two-faced',
   'two-new-views',
 ]);
 
 /** Strategies that act only where proofs are required, and are drawn only there. */
 const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
+/** Strategies that act only where totals go through the leader, and are drawn only there. */
+const ON_OPENINGS = [
+  'bad-opening',
+  'overlong-opening',
+  'cancelling-openings',
+  'false-sum',
+  'swapped-sum',
+  'slandered-opening',
+];
+/** Strategies that are drawn more often where statistics are secret-shared. */
+const ON_SHARES = ['forge-stats', 'bad-shares', 'split-slices', 'withhold-slices'];
+/** The share of scenarios with statistics in which the Byzantine banks also attack the totals. */
+const TOTALS_SHARE = 0.3;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -78,7 +94,23 @@ export function drawScenario(seed: number): Scenario {
 /** Draws the scenario of a seed as it is before a history and runs are added. */
 export function drawWithoutRuns(seed: number): Scenario {
   const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
-  return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+  const scenario = isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+  return withAttackOnTotals(scenario);
+}
+
+/** In some scenarios with statistics, gives all Byzantine banks one more strategy, against the totals. */
+function withAttackOnTotals(scenario: Scenario): Scenario {
+  const { seed, statistics, outages, oprf, provenRows } = scenario;
+  const random = new Random(seed).fork('totals');
+  // While an honest bank is down, an extra Byzantine bank must not withhold anything.
+  if (statistics === 'none' || outages?.length || !random.chance(TOTALS_SHARE)) return scenario;
+  const strategy = random.pick(oprf || provenRows ? ON_SHARES : ON_OPENINGS);
+  const byzantine = scenario.byzantine.map((member) => ({
+    ...member,
+    strategies: [...new Set([strategy, ...member.strategies])],
+  }));
+  const leader = LEADING.has(strategy) ? byzantine[0] : undefined;
+  return { ...scenario, byzantine, ...(leader && { firstLeader: leader.bank }) };
 }
 
 /** Draws a scenario under the `shared` profile, with one of these numbers of banks. */
@@ -104,7 +136,7 @@ function drawAmong(sizes: readonly number[], seed: number): Scenario {
     noise: random.pick([0, 0, 0.2]),
     scattered: random.fork('scattered').pick([0, 0.3, 0.3, 0.6]),
     rateLimit: random.chance(0.15) ? random.int(8) : null,
-    statistics: random.pick(STATISTICS_MODES),
+    statistics: random.pick(['none', 'on', 'on'] as const),
     latencyMs,
     loss: timely ? 0 : random.pick([0, 0, 0.05, 0.3]),
     duplicate: random.pick([0, 0, 0.05, 0.5]),
@@ -168,7 +200,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
         .shuffle(
           Object.keys(adversaries).filter(
             (name) =>
-              !PROVING.includes(name) &&
+              ![...PROVING, ...ON_OPENINGS].includes(name) &&
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) &&
               name !== 'stale-run',
           ),

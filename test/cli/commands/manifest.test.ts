@@ -48,11 +48,11 @@ describe('what a proposal lays down', () => {
   });
 
   it('is every parameter that an option sets', async () => {
-    const options = '--delta 250 --statistics open --max-differences 1000 --disclosure-rate-limit 0';
+    const options = '--delta 250 --statistics none --max-differences 1000 --disclosure-rate-limit 0';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
-      statistics: 'open',
+      statistics: 'none',
       maxDifferences: 1000,
       disclosureRateLimit: 0,
     });
@@ -318,7 +318,7 @@ describe('a manifest is refused', () => {
   it('with options that the proposal has fixed, two proposals, or keys beside one', async () => {
     for (const [option, value] of [
       ['--faults', '0'],
-      ['--statistics', 'open'],
+      ['--statistics', 'on'],
       ['--max-differences', '1000'],
       ['--disclosure-rate-limit', '3'],
       ['--roles', 'roles.json'],

@@ -146,7 +146,7 @@ describe('reconcile', () => {
       ].map((name) => `elsewhere/${name}`),
     );
     expect(existsSync(join(cwd, 'out'))).toBe(false);
-    expect(report.statistics).toMatchObject({ mode: 'on', outliers: [] });
+    expect(report.statistics).toMatchObject({ mode: 'on' });
     const page = read('elsewhere/report.html');
     expect(page).toContain(
       '<pre>npx concordat reconcile --schema schema.json --seed 1 --out elsewhere bank-1.csv',
@@ -199,7 +199,7 @@ describe('reconcile', () => {
   it('opens statistics as it is told', async () => {
     for (const [mode, expected] of [
       ['none', null],
-      ['open', { mode: 'open', fields: [{ field: 'balance' }] }],
+      ['on', { mode: 'on', fields: [{ field: 'balance' }] }],
     ] as const) {
       const { code, stdout } = await run('--statistics', mode, '--json');
       expect(code).toBe(0);

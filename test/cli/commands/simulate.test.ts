@@ -175,11 +175,10 @@ describe('simulate', () => {
       (await concordat(cwd, ...SMALL, '--statistics', mode)).stdout.replace(/\s+/g, ' ');
     expect(await shown('none')).not.toContain('Statistics');
     expect(await shown('on')).toMatch(
-      /over all records of 4 banks, published as totals only amount: 240 values, sum [\d,]+\.\d\d, mean/,
+      /over all records of 4 banks amount: 240 values, sum [\d,]+\.\d\d, mean/,
     );
-    expect(await shown('open')).toContain('over all records of 4 banks, published for each bank');
     const help = (await concordat(cwd, 'simulate', '--help')).stdout.replace(/\s+/g, ' ');
-    expect(help).toContain('none; on, totals over all banks; open, for each bank');
+    expect(help).toContain('over all banks: on or none');
   });
 
   it.each([
@@ -190,7 +189,7 @@ describe('simulate', () => {
     [['--quota', '-1'], /--quota.*from 0 to 4294967295/],
     [['--quota', '1.5'], /--quota/],
     [['--banks', '257'], /--banks.*from 1 to 256/],
-    [['--statistics', 'all'], /--statistics.*one of none, on, open/],
+    [['--statistics', 'all'], /--statistics.*one of none, on/],
   ])('refuses %j with one line', async (options, reason) => {
     expect(refusal(await concordat(cwd, 'simulate', ...options), 2)).toMatch(reason);
   });

@@ -368,7 +368,7 @@ describe('the summary', () => {
     expect(lines.join('\n')).toContain('and 99 other banks');
   });
 
-  it('tells statistics, outliers, suspicions and what became of disputed keys, within 80 columns', () => {
+  it('tells statistics, suspicions and what became of disputed keys, within 80 columns', () => {
     const fields = Array.from({ length: 9 }, (_, i) => ({
       field: `amount-${i}`,
       count: '3000',
@@ -376,10 +376,9 @@ describe('the summary', () => {
       mean: i === 0 ? null : '-411.52',
     }));
     const banks = ['a', 'b', 'c'];
-    const outliers = [{ bank: 'b', field: 'amount-1', figure: 'mean' }] as const;
     const lines = summarise(
       sampleReport({
-        statistics: { mode: 'open', banks, fields, outliers },
+        statistics: { mode: 'on', banks, fields },
         suspicions: [{ bank: 'c', reason: 'false share of the totals', by: ['a', 'b'] }],
       }),
       't',
@@ -389,10 +388,9 @@ describe('the summary', () => {
     const text = lines.join('\n').replace(/\s+/g, ' ');
     for (const part of [
       'of the disputed, 3 decided, 5 unresolved',
-      'Statistics over all records of 3 banks, published for each bank',
+      'Statistics over all records of 3 banks',
       'amount-0: 3,000 values, sum -1,234,567.80, mean none',
       'and 3 other fields',
-      'b: its mean of amount-1 lies far from the others’',
       'Suspected c: false share of the totals (reported by a, b, not proven)',
     ])
       expect(text).toContain(part);
@@ -402,7 +400,7 @@ describe('the summary', () => {
     const keys = { total: 9, unanimous: 9, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const text = summarise(sampleReport({ keys }), 't', plain).join('\n');
     expect(text).not.toMatch(/of the disputed|Statistics|Suspected/);
-    const none = { mode: 'on', banks: ['a'], fields: [], outliers: [] } as const;
+    const none = { mode: 'on', banks: ['a'], fields: [] } as const;
     expect(summarise(sampleReport({ statistics: none }), 't', plain).join('\n')).toContain(
       'none: no field outside the key is a number',
     );

@@ -7,8 +7,8 @@ import {
 } from '../../../src/consortium/consensus/certificate.js';
 import { VotePool } from '../../../src/consortium/consensus/voting.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   others,
@@ -19,7 +19,7 @@ let four: Fixture;
 let leader: number;
 let [attacker, confidant, third] = [0, 0, 0];
 beforeAll(async () => {
-  four = await consortium(4, 1);
+  four = await dealingConsortium(4, 1);
   leader = new Net(four).leader(0);
   [attacker, confidant, third] = others(four, leader) as [number, number, number];
 });

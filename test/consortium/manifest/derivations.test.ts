@@ -14,7 +14,7 @@ import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/draft/new-view.js';
 import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
-import { consortium, type Fixture, sampleDataset } from '../../protocol/fixtures/network.js';
+import { dealingConsortium, type Fixture, sampleDataset } from '../../protocol/fixtures/network.js';
 import { placeOf } from '../../protocol/fixtures/slice-fixture.js';
 import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 
@@ -86,7 +86,7 @@ const made = new Map<string, Promise<Fixture>>();
 /** The same banks with the same secrets and shares of the seed: only what is named differs. */
 const banksOf = (name: string, statistics: StatisticsMode = 'on', more: object = {}): Promise<Fixture> => {
   const id = JSON.stringify([name, statistics, more]);
-  const known = made.get(id) ?? consortium(4, 1, { name, parameters: { statistics }, ...more });
+  const known = made.get(id) ?? dealingConsortium(4, 1, { name, parameters: { statistics }, ...more });
   made.set(id, known);
   return known;
 };
@@ -99,7 +99,7 @@ it('nothing that a vault derives repeats in another consortium, epoch, mode or d
     { fixture: one, dataset, epoch: 1 },
     { fixture: one, dataset: sampleDataset({ 3: -5001 }), epoch: 0 },
     { fixture: await banksOf('two'), dataset, epoch: 0 },
-    { fixture: await banksOf('one', 'open'), dataset, epoch: 0 },
+    { fixture: await banksOf('one', 'none'), dataset, epoch: 0 },
   ];
   const where = new Map<string, string>();
   for (const [i, use] of uses.entries())

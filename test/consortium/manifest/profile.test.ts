@@ -127,9 +127,11 @@ describe('the privacy notice', () => {
     expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
   });
 
-  it.each(['on', 'open'] as const)('says what %s statistics give away', (statistics) =>
-    expect(privacyNotice({ ...hidden, parameters: { statistics } })[3]).toMatch(
+  it('says what statistics give away', () => {
+    const terms = { ...hidden, parameters: { statistics: 'on' } } as const;
+    expect(privacyNotice(terms)[3]).toMatch(
       /single changed balance exactly.*isolate a bank.*shift the sum at will/,
-    ),
-  );
+    );
+    expect(privacyNotice({ ...terms, oprf: undefined })[3]).toMatch(/each bank's own.*leader can set it/);
+  });
 });

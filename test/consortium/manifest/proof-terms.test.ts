@@ -58,15 +58,13 @@ it.each<[RegExp, Partial<ProofTerms>]>([
   expect(proving({ ...real, ...terms }, { dryRun: false })).rejects.toThrow(reason),
 );
 
-it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
-  'proofs do not go with %j',
-  async (other) => {
-    await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot be used with/);
-    await expect(
-      simulationReport({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
-    ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
-  },
-);
+it('proofs need statistics', async () => {
+  const other = { statistics: 'none' } as const;
+  await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot be used with/);
+  await expect(
+    simulationReport({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
+  ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
+});
 
 it('a simulation never takes the stand-in unasked', () =>
   expect(simulationReport({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));

@@ -126,7 +126,7 @@ describe('a disputed key of which versions are not open', () => {
 describe('a function of the host over disputed keys', () => {
   it('is asked once a key, with opened versions, their holders, who is withheld, and statistics', () => {
     const asked: DisputedKey[] = [];
-    const statistics = { banks: ['bank-0'], totals: [1n, -2n, 4n], each: [[1n, -2n, 4n]] };
+    const statistics = { banks: ['bank-0'], totals: [1n, -2n, 4n] };
     const amount = { count: '1', sum: '-0.02', sumOfSquares: '0.0004' };
     const request = { ...requestFor(split, { opened: (_, version) => version !== 2 }), statistics };
     decide((key) => {
@@ -145,7 +145,7 @@ describe('a function of the host over disputed keys', () => {
       sorted: { id: [1n, 1n], owner: ['Ada', 'Eve'], amount: ['1.00', '3.00'], rating: [], note: ['b2'] },
       withheld: ['bank-1'],
       lacking: ['bank-3'],
-      statistics: { banks: ['bank-0'], totals: { amount }, each: [{ amount }] },
+      statistics: { banks: ['bank-0'], totals: { amount } },
     });
   });
 
@@ -315,7 +315,7 @@ describe('a function of the host over disputed keys', () => {
   });
 
   it('cannot change what the result is computed from', () => {
-    const statistics = { banks: ['bank-0'], totals: [1n, 2n, 4n], each: [[1n, 2n, 4n]] };
+    const statistics = { banks: ['bank-0'], totals: [1n, 2n, 4n] };
     const request = { ...requestFor(split), statistics };
     const untouched = reconcileOutcome(request);
     const attempts: ((key: Mutable<DisputedKey>) => unknown)[] = [

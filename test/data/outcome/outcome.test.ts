@@ -316,41 +316,24 @@ describe('opened statistics', () => {
   const tables = [rowsWith(), rowsWith(), rowsWith(), rowsWith()];
   const banks = ['bank-0', 'bank-2'];
   const totals = [10n, -30n, 900n];
-  const each = [
-    [5n, -15n, 450n],
-    [5n, -15n, 450n],
-  ];
   const withStatistics = (statistics: OpenedStatistics) =>
     reconcileOutcome(requestOf(VOTE, 1, tables, { statistics }));
 
   it('are in the result as they were given, or null', () => {
-    expect(withStatistics({ banks, totals, each }).statistics).toEqual({ banks, totals, each });
+    expect(withStatistics({ banks, totals }).statistics).toEqual({ banks, totals });
     expect(reconcileOutcome(requestOf(VOTE, 1, tables)).statistics).toBeNull();
   });
 
-  it('are under the root: banks, totals with their signs, and each of the banks own', () => {
+  it('are under the root: banks, and totals with their signs', () => {
     const variants: OpenedStatistics[] = [
-      { banks, totals, each },
-      { banks, totals, each: null },
-      { banks: [...banks].reverse(), totals, each },
-      { banks: ['bank-0'], totals, each: null },
-      { banks: ['bank-0bank-2'], totals, each: null },
-      { banks, totals: [10n, 30n, 900n], each },
-      { banks, totals: [10n, -30n], each },
-      { banks, totals: [10n, -30n, 900n, 0n], each },
-      { banks, totals, each: [each[0]!, [5n, -15n, 451n]] },
-      {
-        banks,
-        totals,
-        each: [
-          [5n, -15n],
-          [450n, ...each[1]!],
-        ],
-      },
-      { banks, totals, each: [[...each[0]!, ...each[1]!]] },
-      { banks, totals, each: [] },
-      { banks: [], totals: [], each: [] },
-      { banks: [], totals: [], each: null },
+      { banks, totals },
+      { banks: [...banks].reverse(), totals },
+      { banks: ['bank-0'], totals },
+      { banks: ['bank-0bank-2'], totals },
+      { banks, totals: [10n, 30n, 900n] },
+      { banks, totals: [10n, -30n] },
+      { banks, totals: [10n, -30n, 900n, 0n] },
+      { banks: [], totals: [] },
     ];
     const roots = variants.map((statistics) => root(withStatistics(statistics)));
     roots.push(root(reconcileOutcome(requestOf(VOTE, 1, tables))));
@@ -362,11 +345,11 @@ describe('opened statistics', () => {
     const all = Array.from({ length: 1024 }, () => largest);
     const sums = [0, 1].map((i) => all.reduce((sum, own) => sum + own[i]!, 0n));
     const named = all.map((_, i) => `bank-${i}`);
-    expect(withStatistics({ banks: named, totals: sums, each: all }).root).toHaveLength(32);
+    expect(withStatistics({ banks: named, totals: sums }).root).toHaveLength(32);
   });
 
   it('beyond any field element are refused', () => {
     for (const totals of [[1n << 512n], [-(1n << 512n)]])
-      expect(() => withStatistics({ banks, totals, each: null })).toThrow(ConcordatError);
+      expect(() => withStatistics({ banks, totals })).toThrow(ConcordatError);
   });
 });

@@ -33,7 +33,7 @@ export function checkLists(
   byzantineFirst: boolean,
   quorumOf = quorum,
 ): CheckResult {
-  const manifest = { quorum: quorumOf(banks, faults), faults, statistics: 'on' } as const;
+  const manifest = { quorum: quorumOf(banks, faults), faults, totalsRoute: 'sharing' } as const;
   const indices = Array.from({ length: attesters }, (_, i) => i);
   const isByzantine = (bank: number): boolean =>
     byzantineFirst ? bank < faults : bank >= attesters - faults;
@@ -66,7 +66,7 @@ export function checkLists(
  * indices
  */
 export function checkAttestationsToAll(banks: number, faults: number, attesters: number): CheckResult {
-  const terms = { quorum: quorum(banks, faults), faults, statistics: 'on' } as const;
+  const terms = { quorum: quorum(banks, faults), faults, totalsRoute: 'sharing' } as const;
   const indices = Array.from({ length: attesters }, (_, i) => i);
   const byzantineLists = [null, ...listsOf(indices.map(() => [null, 0, 1]))];
   let cases = 0;

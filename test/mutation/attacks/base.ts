@@ -62,7 +62,7 @@ export async function baseAttacks(): Promise<Attacks> {
   }
 
   const blindingOf = (claims: Claims): bigint =>
-    new OwnData(claims, secrets[0]!.vault, ownDataScope(manifest, 0, 1)).statistics('open').blinding;
+    new OwnData(claims, secrets[0]!.vault, ownDataScope(manifest, 0, 1)).statistics('on').blinding;
 
   return {
     'the other banks change, add and remove rows'() {

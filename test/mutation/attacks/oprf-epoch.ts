@@ -221,7 +221,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
             statistics: own.statisticsCommitment('none'),
           },
           { key: MADE_UP, items },
-          encode(payloadCodec(1), { records: [{ ...opened!, record }], proof, statistics: null }),
+          encode(payloadCodec(1), { records: [{ ...opened!, record }], proof }),
         ).verdict;
       const { record } = opened!;
       assert.equal(judged(record), 'opened');

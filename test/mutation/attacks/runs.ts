@@ -358,7 +358,7 @@ export async function runAttacks(): Promise<Attacks> {
         const commitments = draft.commitments.map((each) =>
           each.bank === leader ? signed({ ...each, run: 1 }) : each,
         );
-        const header = { ...draft.header, commitments: commitmentsDigest(commitments) };
+        const header = { ...draft.header, commitments: commitmentsDigest(commitments, draft.openingSum) };
         const { forward } = signDraft(fixture, { ...draft, header, commitments });
         return [{ ...packet, message: { type: 'draft', ...forward.draft } }];
       };

@@ -621,8 +621,8 @@ export const base = [
       },
     ],
     campaign: 'epochs',
-    settings: { ...HISTORY, statistics: 'open' },
-    alarm: /^result: .*false statistics/,
+    settings: { ...HISTORY, statistics: 'on' },
+    alarm: /^result: .*false totals/,
   },
   {
     name: 'statistics-keep-removed-rows',
@@ -636,8 +636,8 @@ export const base = [
       },
     ],
     campaign: 'epochs',
-    settings: { ...HISTORY, statistics: 'open' },
-    alarm: /^result: .*false statistics/,
+    settings: { ...HISTORY, statistics: 'on' },
+    alarm: /^result: .*false totals/,
   },
   {
     name: 'totals-of-claims-only',

@@ -1,5 +1,7 @@
 // @ts-check
 
+import { SECRET_SHARING } from './privacy.mjs';
+
 /**
  * Faults in the limits on what one bank can make another store or send.
  *
@@ -110,7 +112,7 @@ export const bounds = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['long-share'], statistics: 'on' },
+    settings: { ...SECRET_SHARING, strategies: ['long-share'] },
     alarm: /^bytes: .*sends evidence/,
   },
   {

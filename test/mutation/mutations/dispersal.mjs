@@ -1,5 +1,7 @@
 // @ts-check
 
+import { SECRET_SHARING } from './privacy.mjs';
+
 /**
  * Faults in dispersing, holding, releasing and opening slices.
  *
@@ -33,7 +35,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['bad-shares'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, strategies: ['bad-shares'], disputed: 0 },
     alarm: /^integrity: .*suspects honest/,
   },
   {
@@ -48,7 +50,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { banks: 5, strategies: ['forge-stats'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, banks: 5, strategies: ['forge-stats'], disputed: 0 },
     alarm: /^(agreement|result):/,
   },
   {
@@ -63,7 +65,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { banks: 7, strategies: ['split-slices'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, banks: 7, strategies: ['split-slices'], disputed: 0 },
     alarm: /^integrity: .*suspects honest/,
   },
   {
@@ -113,7 +115,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['stingy-hoarder'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, strategies: ['stingy-hoarder'], disputed: 0 },
     alarm: /^termination:/,
   },
   {
@@ -143,7 +145,7 @@ export const dispersal = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['split-slices', 'other-header'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, strategies: ['split-slices', 'other-header'], disputed: 0 },
     alarm: /^(termination|integrity|result):/,
   },
 ];

@@ -1,5 +1,7 @@
 // @ts-check
 
+import { SECRET_SHARING } from './privacy.mjs';
+
 /**
  * Faults in drafts, their conflict tables and the classification of keys.
  *
@@ -100,7 +102,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { statistics: 'on', strategies: ['false-abridgement'], leads: true },
+    settings: { ...SECRET_SHARING, strategies: ['false-abridgement'], leads: true },
     alarm: /^inclusion/,
   },
   {
@@ -115,7 +117,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { statistics: 'on', strategies: ['false-abridgement'], leads: true },
+    settings: { ...SECRET_SHARING, strategies: ['false-abridgement'], leads: true },
     alarm: /^termination/,
   },
 ];

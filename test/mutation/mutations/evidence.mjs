@@ -1,5 +1,7 @@
 // @ts-check
 
+import { SECRET_SHARING } from './privacy.mjs';
+
 /**
  * Faults in evidence and accusations.
  *
@@ -33,7 +35,7 @@ export const evidence = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['slander-by-slices'], statistics: 'on', disputed: 0 },
+    settings: { ...SECRET_SHARING, strategies: ['slander-by-slices'], disputed: 0 },
     alarm: /^integrity: .*accuses honest/,
   },
   {

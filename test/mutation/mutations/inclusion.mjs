@@ -1,5 +1,7 @@
 // @ts-check
 
+import { SECRET_SHARING } from './privacy.mjs';
+
 /**
  * Faults in the rules of partial drafts, which stop a leader from excluding honest banks and their versions.
  *
@@ -254,7 +256,7 @@ export const inclusion = [
       },
     ],
     campaign: 'epochs',
-    settings: { strategies: ['unsigned-acknowledgement'], statistics: 'on', disputed: 0.5 },
+    settings: { ...SECRET_SHARING, strategies: ['unsigned-acknowledgement'], disputed: 0.5 },
     alarm: /^termination: .*views/,
   },
   {

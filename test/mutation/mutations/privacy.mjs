@@ -16,6 +16,13 @@ const BASE = {
 };
 
 /**
+ * A small consortium that secret-shares its statistics, so that every input deals.
+ *
+ * @type {import('../mutation.js').EpochSettings}
+ */
+export const SECRET_SHARING = { ...BASE, epochs: 1, divergence: 0.2, scattered: 0, statistics: 'on' };
+
+/**
  * Faults that break a promise of the `private` profile. The cross-epoch `PrivacyChecker` catches them.
  *
  * @type {readonly import('../mutation.js').Mutation[]}

@@ -4,8 +4,8 @@ import { lastSlotIndex } from '../../../src/consortium/signing/slot.js';
 import { acknowledgementStatement } from '../../../src/protocol/draft/attestations.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   type NetOptions,
@@ -17,8 +17,8 @@ import {
 let four: Fixture;
 let seven: Fixture;
 beforeAll(async () => {
-  four = await consortium(4, 1);
-  seven = await consortium(7, 2);
+  four = await dealingConsortium(4, 1);
+  seven = await dealingConsortium(7, 2);
 });
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -129,7 +129,13 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
     if (!request) return [];
     const { slot } = request;
     const nothing = { certificate: null, acknowledgements: [] };
-    const message = { type: 'refusal', epoch: 0, slot, ...nothing, inclusionRequests: [request] } as const;
+    const message = {
+      type: 'refusal',
+      epoch: 0,
+      slot,
+      ...nothing,
+      inclusionRequests: [{ ...request, opening: [] }],
+    } as const;
     return [{ from: attacker, to: leader, message }];
   };
   const kept = new Map<Net, Packet>();
@@ -268,7 +274,7 @@ describe('a Byzantine bank that refuses', () => {
         epoch: 0,
         slot,
         certificate: null,
-        inclusionRequests: [request],
+        inclusionRequests: [{ ...request, opening: [] }],
         acknowledgements: [],
       },
     };

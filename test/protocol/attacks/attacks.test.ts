@@ -16,8 +16,8 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { NOTHING_DEALT } from '../fixtures/holdings.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   others,
@@ -29,9 +29,9 @@ let four: Fixture;
 let six: Fixture;
 let seven: Fixture;
 beforeAll(async () => {
-  four = await consortium(4, 1);
-  six = await consortium(6, 1);
-  seven = await consortium(7, 2);
+  four = await dealingConsortium(4, 1);
+  six = await dealingConsortium(6, 1);
+  seven = await dealingConsortium(7, 2);
 });
 
 const leaderOf = (fixture: Fixture, view: number): number => new Net(fixture).leader(view);

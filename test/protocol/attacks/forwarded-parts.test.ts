@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, Net, type NetOptions, others } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, Net, type NetOptions, others } from '../fixtures/network.js';
 
 /**
  * The leader signs only a draft's header. The signature does not cover the draft's parts or its inclusion
@@ -8,7 +8,7 @@ import { consortium, type Fixture, Net, type NetOptions, others } from '../fixtu
  */
 let four: Fixture;
 beforeAll(async () => {
-  four = await consortium(4, 1);
+  four = await dealingConsortium(4, 1);
 });
 
 type Forward = MessageOf<'forward'>;

@@ -127,11 +127,12 @@ function scripted(twoOpens = false, late = false) {
         commonRoot: saltedRoot(salt, common.root),
         commonRecords: common.size,
         table: tableDigest(salt, table),
-        commitments: commitmentsDigest(signed),
+        commitments: commitmentsDigest(signed, []),
         symbols: symbolsDigest(salt, symbols),
       },
       saltProof,
       commitments: signed,
+      openingSum: [],
       table,
       symbols,
     };
@@ -160,6 +161,7 @@ function scripted(twoOpens = false, late = false) {
     };
     return {
       type: 'inclusion-request',
+      opening: [],
       ...request,
       signature: fixture.sign(leader, inclusionRequestStatement(request)),
     };

@@ -95,9 +95,9 @@ describe('an epoch with OPRF outputs', () => {
         random: new Random(1),
         oprf: { budget: 1, allowance: 0 },
       }).manifest,
-      (await datasetsOutcome({ ...four, statistics: 'open' })).report,
+      (await datasetsOutcome({ ...four, statistics: 'on' })).report,
     ];
-    expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
+    expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'on']);
   });
 
   it('has evidence against a dealer of other OPRF elements than it claims, and none against an honest one', async () => {

@@ -17,12 +17,12 @@ import {
 } from '../../../src/protocol/draft/draft.js';
 import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/draft/new-view.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, Net, others, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, Net, others, sampleDataset } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
 
 it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {
-  const fixture = await consortium(7, 2);
+  const fixture = await dealingConsortium(7, 2);
   const { manifest, suite, secrets } = fixture;
   const same = sampleDataset();
   const first = new Net(fixture).leader(0);
@@ -77,11 +77,12 @@ it('what a bank dealt to others before they had the new-view message is not lost
         commonRoot: saltedRoot(salt, common.root),
         commonRecords: common.size,
         table: tableDigest(salt, table),
-        commitments: commitmentsDigest(signed),
+        commitments: commitmentsDigest(signed, []),
         symbols: symbolsDigest(salt, symbols),
       },
       saltProof,
       commitments: signed,
+      openingSum: [],
       table,
       symbols,
     };

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
-import { consortium, Net, others } from '../fixtures/network.js';
+import { dealingConsortium, Net, others } from '../fixtures/network.js';
 
 it.each(['none', 'on'] as const)(
   'a leader that shows one input another draft is proven faulty, though the others are a quorum; statistics: %s',
   async (statistics) => {
-    const fixture = await consortium(4, 1, { parameters: { statistics } });
+    const fixture = await dealingConsortium(4, 1, { parameters: { statistics } });
     const leader = new Net(fixture).leader(0);
     const honest = others(fixture, leader);
     const net = new Net(fixture, {

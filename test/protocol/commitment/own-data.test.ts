@@ -100,10 +100,7 @@ describe('the statistics commitment', () => {
     const { values, blinding } = negative.statistics('on');
     expect(values[1]).toBe(ORDER + sum!);
     expect(values.every((value) => value >= 0n && value < ORDER)).toBe(true);
-    for (const mode of ['on', 'open'] as const)
-      expect(
-        pedersen.verify(negative.statisticsCommitment(mode), values, negative.statistics(mode).blinding),
-      ).toBe(true);
+    expect(pedersen.verify(negative.statisticsCommitment('on'), values, blinding)).toBe(true);
     const plus = values.map((value, i) => (i === 1 ? -sum! : value));
     expect(pedersen.verify(negative.statisticsCommitment('on'), plus, blinding)).toBe(false);
   });
@@ -112,7 +109,7 @@ describe('the statistics commitment', () => {
     const { values, blinding } = own.statistics('none');
     expect(values).toEqual([]);
     expect(pedersen.verify(own.statisticsCommitment('none'), [], blinding)).toBe(true);
-    expect(own.statisticsCommitment('none')).not.toEqual(own.statisticsCommitment('open'));
+    expect(own.statisticsCommitment('none')).not.toEqual(own.statisticsCommitment('on'));
   });
 
   it('hides: another epoch or vault blinds it otherwise', () => {

@@ -65,7 +65,6 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
       const expected = {
         verdict: 'opened',
         entries: records.map((r) => own.claims.records.entries.find(({ values }) => values[0] === BigInt(r))),
-        statistics: mode === 'open' ? columnStatistics(own.claims.records) : null,
       };
       const last = dealing.slices.slice(-k);
       for (const slices of [dealing.slices, dealing.slices.slice(0, k), last])
@@ -82,10 +81,10 @@ describe('a dealer', () => {
       const { header, fragments, claims } = dealt(await dealers(4, 1, mode), { records: [] });
       expect(claims.items).toEqual([]);
       expect(header.claims).toEqual(NO_CLAIMS);
-      expect(header.dispersal === null).toBe(mode !== 'open');
+      expect(header.dispersal).toBeNull();
       expect(header.statistics === null).toBe(mode !== 'on');
       for (const { slice, share } of fragments) {
-        expect(slice === null).toBe(mode !== 'open');
+        expect(slice).toBeNull();
         expect(share === null).toBe(mode !== 'on');
       }
     }

@@ -7,7 +7,7 @@ import { MAX_FRAGMENT, maxFragment } from '../../../src/protocol/slices/slice-he
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { codeOf } from '../../code-of.js';
-import { consortium, Net, others } from '../fixtures/network.js';
+import { dealingConsortium, Net, others } from '../fixtures/network.js';
 
 const BYTES = new Uint8Array(MAX_FRAGMENT + 1);
 
@@ -37,14 +37,14 @@ it('no fragment is longer than the longest payload makes it among so many banks,
       maxFragment(banks),
     );
   expect(maxFragment(4)).toBe(MAX_PAYLOAD / 2 + 8);
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const whole = fixture.encode(forged(0, maxFragment(4)));
   expect(fixture.decode(whole).type).toBe('slices');
   expect(codeOf(() => fixture.encode(forged(0, maxFragment(4) + 1)))).toBe('ENCODING_TOO_LARGE');
 });
 
 it('slices before their new-view message, before their draft and of the next epoch count together, and only against who sent them', async () => {
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const net = new Net(fixture);
   const leader = leaderOf(net.banks[0]!.chain, 0);
   const [bank, byzantine, other] = others(fixture, leader) as [number, number, number];

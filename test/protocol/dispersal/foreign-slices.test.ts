@@ -4,8 +4,8 @@ import type { DraftProposal } from '../../../src/protocol/draft/draft.js';
 import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   others,
@@ -18,7 +18,7 @@ const N = 4;
 let fixture: Fixture; // n = 4, f = 1, q = 3, k = 2
 let datasets: Dataset[];
 beforeAll(async () => {
-  fixture = await consortium(N, 1, { parameters: { statistics: 'none' } });
+  fixture = await dealingConsortium(N, 1, { parameters: { statistics: 'none' } });
   // Record 20 has two versions, 2 to 2: disputed, so that it is dealt and opened.
   datasets = Array.from({ length: N }, (_, i) => sampleDataset({ 20: i < 2 ? 1 : 2 }));
 });

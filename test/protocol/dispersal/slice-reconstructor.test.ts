@@ -4,8 +4,8 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { releaseRequestStatement } from '../../../src/protocol/wire/statements.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   type NetOptions,
@@ -20,7 +20,7 @@ let datasets: Dataset[];
 let leader: number;
 let honest: string;
 beforeAll(async () => {
-  fixture = await consortium(N, 2);
+  fixture = await dealingConsortium(N, 2);
   // Bank i errs on record i. Record 20 has two versions, 3 to 4: disputed, so that it is dealt and opened.
   datasets = Array.from({ length: N }, (_, i) => sampleDataset({ [i]: 7, 20: i < 3 ? 1 : 2 }));
   const net = run();

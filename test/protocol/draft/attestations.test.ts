@@ -12,7 +12,7 @@ import type { DraftHeader } from '../../../src/protocol/draft/draft.js';
 import { agreedFrom, agreedUnanimously, type Holding } from '../../../src/protocol/draft/draft.js';
 import type { VoteMessage } from '../../../src/protocol/wire/messages.js';
 import { attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture } from '../fixtures/network.js';
 
 const N = 7;
 const C = [0, 1, 2, 4, 5, 6];
@@ -20,7 +20,7 @@ let fixture: Fixture; // n = 7, f = 2, q = 5
 let header: DraftHeader;
 let full: Holding[];
 beforeAll(async () => {
-  fixture = await consortium(N, 2);
+  fixture = await dealingConsortium(N, 2);
   const members: TestBank[] = fixture.secrets.map((_, bank) => testBankOf(fixture, bank));
   header = draftOf(fixture, members, C).read.draft.header;
   full = C.map((dealer) => ({ dealer, root: new Uint8Array(32).fill(dealer) }));
@@ -126,7 +126,7 @@ describe('attestations that differ', () => {
     expect(verify(bundle(), { ...header, commonRecords: 1 })).toBeNull();
     expect(verify(bundle(), { ...header, slot: { view: 0, index: 1 } })).toBeNull();
     expect(verify(bundle(), { ...header, epoch: 1 })).toBeNull();
-    const elsewhere = await consortium(N, 2, { name: 'elsewhere' });
+    const elsewhere = await dealingConsortium(N, 2, { name: 'elsewhere' });
     expect(verifyAttestations(elsewhere.manifest, elsewhere.suite, header, bundle())).toBeNull();
   });
 

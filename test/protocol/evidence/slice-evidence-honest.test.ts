@@ -20,7 +20,7 @@ import {
 /** These tests give everything that an honest bank signs to an attacker who tries to frame it. */
 describe('an honest dealer', () => {
   it('cannot be accused with what it dealt', async () => {
-    for (const mode of ['none', 'on', 'open'] as const)
+    for (const mode of ['none', 'on'] as const)
       for (const [n, f] of [
         [4, 1],
         [5, 1],

@@ -34,7 +34,7 @@ import {
 } from '../fixtures/slice-fixture.js';
 
 const flip = (bytes: Uint8Array, at = 0): Uint8Array => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
-const LIES: readonly (readonly [string, 'none' | 'open', Opened['kind'], (fixture: Fixture) => Lie])[] = [
+const LIES: readonly (readonly [string, 'none' | 'on', Opened['kind'], (fixture: Fixture) => Lie])[] = [
   ['of no codeword', 'none', 'bad-slices', notCodeword],
   ['encrypted under another key', 'none', 'bad-slices', otherKey],
   ['of no payload', 'none', 'bad-slices', () => ({ payload: () => new Uint8Array(50) })],
@@ -43,14 +43,6 @@ const LIES: readonly (readonly [string, 'none' | 'open', Opened['kind'], (fixtur
     'none',
     'bad-slices',
     () => ({ payload: (payload) => ({ ...payload, proof: [...payload.proof].reverse() }) }),
-  ],
-  [
-    'of statistics not committed to',
-    'open',
-    'bad-slices',
-    () => ({
-      payload: ({ statistics, ...rest }) => ({ ...rest, statistics: { ...statistics!, blinding: 1n } }),
-    }),
   ],
   [
     'of records that contradict its claims',
@@ -103,7 +95,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
 
   it('is proven faulty in this way only, and nobody else is', async () => {
     const fixture = await dealers(4, 1, mode);
-    const elsewhere = await dealers(4, 1, mode === 'none' ? 'open' : 'none');
+    const elsewhere = await dealers(4, 1, mode === 'none' ? 'on' : 'none');
     const proof = proofOf(fixture, lying(fixture, lie(fixture)))!;
     expect(reasonOf({ ...proof, kind: KINDS.find((other) => other !== kind)! }, fixture)).toBe('no-fault');
     for (const accused of [0, 2, 3]) expect(reasonOf({ ...proof, accused }, fixture)).toBe('not-its-own');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
+import { DELTA, dealingConsortium, Net, others, sampleDataset } from '../fixtures/network.js';
 
 // The first leader is honest, gets one commitment of the second leader, and loses its view to the network. The second leader
 // drafts with another commitment and withholds that draft from the first, which is the only bank that can hold both.
@@ -12,7 +12,7 @@ it.each([
 ] as const)(
   'two commitments are evidence with statistics %s, where the second arrives in a %s',
   async (statistics, carrier) => {
-    const fixture = await consortium(4, 1, { parameters: { statistics } });
+    const fixture = await dealingConsortium(4, 1, { parameters: { statistics } });
     const [observer, byzantine] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
     const isLost = (to: number, message: Message): boolean => {
       if (message.type === 'draft') return message.draft.header.slot.view === 0;

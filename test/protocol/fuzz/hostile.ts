@@ -25,7 +25,7 @@ import {
   releaseRequestStatement,
 } from '../../../src/protocol/wire/statements.js';
 import {
-  consortium,
+  dealingConsortium,
   type Fixture,
   Net,
   type NetOptions,
@@ -58,7 +58,7 @@ export interface Corpus {
 
 /** Runs the epochs. @throws when one of them did not bring up what it is run for */
 export async function makeCorpus(): Promise<Corpus> {
-  const fixture = await consortium(4, 1, { initialSymbols: 8 });
+  const fixture = await dealingConsortium(4, 1, { initialSymbols: 8 });
   const lives: Life[] = [];
   const nets = EPOCHS.map((epoch) => {
     const inputs: Input[][] = [[], [], [], []];
@@ -228,9 +228,12 @@ function history(fixture: Fixture, net: Net): Packet[] {
 export function resigned(fixture: Fixture, net: Net, message: Message, from: number): Message {
   switch (message.type) {
     case 'draft': {
-      const { table, commitments, symbols, saltProof, header: old } = message.draft;
+      const { table, commitments, openingSum, symbols, saltProof, header: old } = message.draft;
       const salt = draftSalt(saltProof);
-      const parts = { table: tableDigest(salt, table), commitments: commitmentsDigest(commitments) };
+      const parts = {
+        table: tableDigest(salt, table),
+        commitments: commitmentsDigest(commitments, openingSum),
+      };
       const header = { ...old, ...parts, symbols: symbolsDigest(salt, symbols) };
       const statement = proposalStatement(header.epoch, header.slot, draftDigest(header));
       return { ...message, draft: { ...message.draft, header }, signature: fixture.sign(from, statement) };

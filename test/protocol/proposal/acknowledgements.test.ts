@@ -14,7 +14,7 @@ import {
   ProofDeadlines,
 } from '../../../src/protocol/proposal/waits.js';
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, DELTA, type Fixture, sampleDataset } from '../fixtures/network.js';
+import { DELTA, dealingConsortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 
 const ALL = [0, 1, 2, 3];
 const ELECTORATE = [0, 1, 2];
@@ -22,7 +22,7 @@ const TAKEN_IN = 3;
 let fixture: Fixture;
 let members: TestBank[];
 beforeAll(async () => {
-  fixture = await consortium(4, 1);
+  fixture = await dealingConsortium(4, 1);
   members = ALL.map((bank) => testBankOf(fixture, bank, sampleDataset()));
 });
 

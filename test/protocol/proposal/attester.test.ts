@@ -16,13 +16,13 @@ import { makeInclusionRequest } from '../../../src/protocol/proposal/inclusion.j
 import { ACKNOWLEDGE_TIMER, AWAIT_TIMER } from '../../../src/protocol/proposal/waits.js';
 import type { InclusionRequest, Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 
 let bare: Fixture; // n = 4, nothing is dealt
 let dealing: Fixture; // n = 4, statistics are shared
 beforeAll(async () => {
-  bare = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  dealing = await consortium(4, 1);
+  bare = await dealingConsortium(4, 1, { parameters: { statistics: 'none' } });
+  dealing = await dealingConsortium(4, 1);
 });
 
 /** One bank's attesting in view 0, with everybody's contexts around it. */

@@ -44,7 +44,7 @@ const consistent = (draft: DraftProposal, header: Partial<DraftHeader> = {}): Dr
   header: {
     ...draft.header,
     table: tableDigest(draftSalt(draft.saltProof), draft.table),
-    commitments: commitmentsDigest(draft.commitments),
+    commitments: commitmentsDigest(draft.commitments, draft.openingSum),
     ...header,
   },
 });

@@ -12,14 +12,14 @@ import {
   holdingsCodec,
 } from '../../../src/protocol/draft/draft.js';
 import { NOTHING_DEALT, sameHoldings } from '../fixtures/holdings.js';
-import { consortium, type Fixture } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture } from '../fixtures/network.js';
 
 const N = 7;
 let fixture: Fixture; // n = 7, f = 2, q = 5, statistics in sum
 let bare: Fixture; // the same without statistics
 beforeAll(async () => {
-  fixture = await consortium(N, 2);
-  bare = await consortium(N, 2, { parameters: { statistics: 'none' } });
+  fixture = await dealingConsortium(N, 2);
+  bare = await dealingConsortium(N, 2, { parameters: { statistics: 'none' } });
 });
 
 const root = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
@@ -135,7 +135,7 @@ describe('what is agreed of lists that are alike', () => {
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 5)).summed).toEqual([0, 1, 2, 3, 4]);
     expect(agreedUnanimously(fixture.manifest, all().slice(0, 4)).summed).toEqual([]);
     // n = 4, f = 1: a quorum is three, and of three one bank with one Byzantine bank would know the third's own.
-    const few = { statistics: 'on', quorum: 3, faults: 1 } as Manifest;
+    const few = { totalsRoute: 'sharing', quorum: 3, faults: 1 } as Manifest;
     expect(agreedUnanimously(few, all().slice(0, 3)).summed).toEqual([]);
     expect(agreedFrom(few, lists(...[0, 1, 2].map(() => all().slice(0, 3)))).summed).toEqual([]);
     expect(agreedUnanimously(few, all().slice(0, 4)).summed).toEqual([0, 1, 2, 3]);

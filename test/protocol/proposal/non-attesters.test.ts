@@ -23,7 +23,7 @@ import {
   type TestBank,
   testBankOf,
 } from '../fixtures/drafting.js';
-import { consortium, type Fixture, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, sampleDataset } from '../fixtures/network.js';
 import { KEY, placeOf } from '../fixtures/slice-fixture.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
 
@@ -34,7 +34,7 @@ let members: TestBank[];
 let read: DecodedDraft;
 let silent: NonAttester;
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { initialSymbols: 64 });
+  fixture = await dealingConsortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
   const datasets = [
     sampleDataset(),

@@ -18,7 +18,7 @@ import {
 } from '../../../src/protocol/evidence/format.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { executorsOf, resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
-import { consortium, type Fixture, Net } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, Net } from '../fixtures/network.js';
 import { dealers, lying } from '../fixtures/slice-fixture.js';
 
 const N = 6;
@@ -26,8 +26,8 @@ let fixture: Fixture;
 let foreign: Fixture;
 let seal: Seal;
 beforeAll(async () => {
-  fixture = await consortium(N, 1);
-  foreign = await consortium(N, 1, { name: 'elsewhere' });
+  fixture = await dealingConsortium(N, 1);
+  foreign = await dealingConsortium(N, 1, { name: 'elsewhere' });
   const net = new Net(fixture).start().run();
   seal = net.output(0, 'sealed')[0]!.seal;
 });

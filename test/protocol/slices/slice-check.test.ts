@@ -39,7 +39,7 @@ const zeros = new Uint8Array(32);
 
 describe('a header', () => {
   const verdictOf = async (
-    mode: 'none' | 'on' | 'open',
+    mode: 'none' | 'on',
     change: (header: SlicesHeader) => Partial<SlicesHeader>,
     records = [17, 3],
   ) => {
@@ -53,16 +53,14 @@ describe('a header', () => {
   it('has a dispersal exactly when something is opened', async () => {
     expect(await verdictOf('none', () => ({ dispersal: null }))).toBe('dispersal-missing');
     expect(await verdictOf('on', () => ({ dispersal: null }))).toBe('dispersal-missing');
-    expect(await verdictOf('open', () => ({ dispersal: null }), [])).toBe('dispersal-missing');
     expect(await verdictOf('none', () => ({ claims: NO_CLAIMS }))).toBe('dispersal-needless');
     expect(await verdictOf('none', () => ({ dispersal: null }), [])).toBe('accepted');
   });
 
-  it('shares statistics exactly in mode aggregate', async () => {
+  it('shares statistics exactly if totals use secret sharing', async () => {
     const points = honest(await dealers(7, 2, 'on')).signed.header.statistics;
     expect(await verdictOf('on', () => ({ statistics: null }))).toBe('statistics-missing');
     expect(await verdictOf('none', () => ({ statistics: points }))).toBe('statistics-needless');
-    expect(await verdictOf('open', () => ({ statistics: points }))).toBe('statistics-needless');
   });
 
   it('is of the shape that all dispersals here have, no longer than any, over points of a sharing', async () => {
@@ -131,7 +129,7 @@ describe('a header', () => {
 
 describe('an envelope', () => {
   it('holds the slice and the share of its receiver and of no other', async () => {
-    for (const mode of ['none', 'on', 'open'] as const) {
+    for (const mode of ['none', 'on'] as const) {
       const fixture = await dealers(5, 1, mode);
       const dealing = honest(fixture);
       const taken = accepted(fixture, dealing);
@@ -181,7 +179,7 @@ describe('an envelope', () => {
 
 /** Every way in which a Byzantine dealer's slices do not open. */
 describe('slices of a Byzantine dealer', () => {
-  const verdictsOf = async (mode: 'none' | 'on' | 'open', lie: Lie, records?: readonly number[]) => {
+  const verdictsOf = async (mode: 'none' | 'on', lie: Lie, records?: readonly number[]) => {
     const fixture = await dealers(4, 1, mode);
     const dealing = lying(fixture, lie, records);
     const taken = accepted(fixture, dealing);
@@ -218,7 +216,6 @@ describe('slices of a Byzantine dealer', () => {
       (payload) => ({ ...payload, records: payload.records.slice(1) }),
       (payload) => ({ ...payload, records: [...payload.records, payload.records[0]!] }),
       (payload) => ({ ...payload, records: [], proof: [] }),
-      (payload) => ({ ...payload, statistics: { values: [1n, 2n, 3n], blinding: 4n } }),
     ];
     for (const payload of payloads) expect(await verdictsOf('none', { payload })).toEqual(only('malformed'));
     for (const payload of payloads.slice(0, 3))
@@ -255,39 +252,10 @@ describe('slices of a Byzantine dealer', () => {
         payload: () => ({
           records: [{ index: 0, salt: zeros, record: bytes }],
           proof: [],
-          statistics: null,
         }),
       };
       expect(await verdictsOf('none', lie, [17])).toEqual(only('malformed'));
     }
-  });
-
-  it('with statistics that its commitment is not to are not taken', async () => {
-    const lies: ((statistics: NonNullable<Payload['statistics']>) => Payload['statistics'])[] = [
-      ({ values, blinding }) => ({ values: values.map((x, i) => (i === 0 ? x + 1n : x)), blinding }),
-      ({ values, blinding }) => ({ values: [...values].reverse(), blinding }),
-      ({ values, blinding }) => ({ values, blinding: blinding - 1n }),
-    ];
-    for (const lie of lies)
-      for (const records of [[17, 3], []])
-        expect(
-          await verdictsOf(
-            'open',
-            { payload: (payload) => ({ ...payload, statistics: lie(payload.statistics!) }) },
-            records,
-          ),
-        ).toEqual(only('false-statistics'));
-    const shapes: ((statistics: NonNullable<Payload['statistics']>) => Payload['statistics'])[] = [
-      () => null,
-      ({ values, blinding }) => ({ values: values.slice(1), blinding }),
-      ({ values, blinding }) => ({ values: [...values, 0n], blinding }),
-    ];
-    for (const shape of shapes)
-      expect(
-        await verdictsOf('open', {
-          payload: (payload) => ({ ...payload, statistics: shape(payload.statistics!) }),
-        }),
-      ).toEqual(only('malformed'));
   });
 
   it('of records that it committed to and did not claim contradict its claims', async () => {
@@ -299,7 +267,7 @@ describe('slices of a Byzantine dealer', () => {
       { claims: ({ key, items }) => ({ key, items: [item, ...items.slice(1)] }) },
       { claims: ({ key, items }) => ({ key, items: [...items].reverse() }) },
       { claims: ({ items }) => ({ key: zeros, items }) },
-      { payload: () => ({ ...others, statistics: null }) },
+      { payload: () => ({ ...others }) },
       { payload: (payload) => ({ ...payload, records: [...payload.records].reverse() }) },
     ];
     for (const lie of lies) expect(await verdictsOf('none', lie)).toEqual(only('contradicts-claims'));
@@ -339,10 +307,10 @@ describe('slices that are not of a dispersal', () => {
 
 describe('a payload', () => {
   it('is never thrown over, whatever bytes it is', async () => {
-    const fixture = await dealers(4, 1, 'open');
+    const fixture = await dealers(4, 1, 'on');
     const own = ownData(fixture, 1);
     const openings = own.openings(KEY, idsOf(fixture, 1, [5, 6]));
-    const payload = encode(payloadCodec(2), { ...openings, statistics: own.statistics('open') });
+    const payload = encode(payloadCodec(2), openings);
     const claims = { key: KEY, items: openings.items };
     const commitment = commitmentOf(fixture, 1);
     const verdict = (bytes: Uint8Array) => checkPayload(fixture.manifest, commitment, claims, bytes).verdict;
@@ -365,10 +333,10 @@ describe('a payload', () => {
 
   it('is read for no more records than were claimed', () => {
     const record = { index: 0, salt: zeros, record: new Uint8Array(1) };
-    const two = encode(payloadCodec(2), { records: [record, record], proof: [], statistics: null });
+    const two = encode(payloadCodec(2), { records: [record, record], proof: [] });
     expect(() => decode(payloadCodec(1), two)).toThrow();
     const proof = Array.from({ length: 54 }, () => zeros);
-    const long = encode(payloadCodec(2), { records: [record], proof, statistics: null });
+    const long = encode(payloadCodec(2), { records: [record], proof });
     expect(() => decode(payloadCodec(1), long)).toThrow();
   });
 });
@@ -393,7 +361,7 @@ describe('the shape of a dispersal', () => {
 describe('what a dispersal is tied to', () => {
   it('is every part of its place', async () => {
     const { manifest } = await dealers(4, 1, 'none');
-    const elsewhere = (await dealers(4, 1, 'open')).manifest;
+    const elsewhere = (await dealers(4, 1, 'on')).manifest;
     const place = { epoch: EPOCH, slot: SLOT, dealer: 1, draft: DRAFT, claims: zeros };
     const contexts = [
       dispersalContext(manifest, place, zeros),

@@ -117,7 +117,7 @@ describe('the wire form', () => {
   });
 
   it('of header, part, envelope and claims is strict', async () => {
-    for (const mode of ['none', 'on', 'open'] as const) {
+    for (const mode of ['none', 'on'] as const) {
       const { signed, envelopes, claims } = honest(await dealers(4, 1, mode));
       const forms = [
         [slicesHeaderCodec, signed.header],
@@ -221,7 +221,7 @@ describe('the wire form', () => {
     [4, 1],
     [7, 2],
   ] as const)('of a real message is what it holds in every statistics mode, n = %i', async (n, f) => {
-    for (const statistics of ['none', 'on', 'open'] as const) {
+    for (const statistics of ['none', 'on'] as const) {
       const fixture = await dealers(n, f, statistics);
       const columns = statisticsFields(fixture.manifest.schema).length;
       for (const records of [[17, 3, 8], []]) {
@@ -238,7 +238,7 @@ describe('the wire form', () => {
           const got = encode(messageCodec(n), message).length;
           expect(got).toBe(exactLength(message, f, columns));
           expect([dealing !== null, envelope.share !== null]).toEqual([
-            records.length > 0 || statistics === 'open',
+            records.length > 0,
             statistics === 'on',
           ]);
           // Statistics in sum come on top of what a payload may take.

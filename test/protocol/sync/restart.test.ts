@@ -8,12 +8,12 @@ import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { draftOf, openView, signDraft, testBankOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 import { draftIn, provenBy, type Signed, signedIn } from '../fixtures/signed.js';
 
 let fixture: Fixture;
 beforeAll(async () => {
-  fixture = await consortium(4, 1);
+  fixture = await dealingConsortium(4, 1);
 });
 
 const accused = (net: Net): number[] => provenBy(fixture, net);

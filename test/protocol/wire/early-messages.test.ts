@@ -82,6 +82,7 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   const request: MessageOf<'inclusion-request'> = {
     ...{
       type: 'inclusion-request',
+      opening: [],
       epoch: 0,
       slot: { view: 0, index: 0 },
       records: zeros(32),

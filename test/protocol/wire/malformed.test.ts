@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let net: Net;
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { initialSymbols: 16 });
+  fixture = await dealingConsortium(4, 1, { initialSymbols: 16 });
   const leader = new Net(fixture).leader(0);
   const [left, unlucky] = others(fixture, leader) as [number, number];
   // A bank is left out, requests inclusion, is brought back; slices are lost, so that lists differ and the agreed slices are proposed.

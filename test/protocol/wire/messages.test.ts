@@ -8,7 +8,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const N = 4;
 const codec = messageCodec(N);
@@ -54,7 +54,7 @@ const TYPES: readonly MessageType[] = [
 ];
 
 beforeAll(async () => {
-  fixture = await consortium(N, 1, { initialSymbols: 8 });
+  fixture = await dealingConsortium(N, 1, { initialSymbols: 8 });
   const [first, next] = [new Net(fixture).leader(0), new Net(fixture).leader(1)];
   const net = new Net(fixture, {
     // So many differences that symbols are asked for.

@@ -22,9 +22,9 @@ import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { ROUTES, ROUTING_PHASES, type Route, type RoutingPhase } from '../../../src/protocol/wire/routing.js';
-import { consortium, DELTA, Net, others, sampleDataset } from '../fixtures/network.js';
+import { DELTA, dealingConsortium, Net, others, sampleDataset } from '../fixtures/network.js';
 
-const fixture = await consortium(4, 1);
+const fixture = await dealingConsortium(4, 1);
 const { manifest, secrets, suite } = fixture;
 const datasets = secrets.map(() => sampleDataset({}, 2));
 const LEADERS = [0, 1].map((view) => new Net(fixture).leader(view));
@@ -199,7 +199,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
   return {
     'new-view': { message: open, refusal: 'not-the-leader' },
     commitment: {
-      message: { commitment: { ...commitment, signature }, sketch: { ...sketch, view } },
+      message: { commitment: { ...commitment, signature }, opening: [], sketch: { ...sketch, view } },
       refusal: 'commitment-invalid',
     },
     'sketch-request': {
@@ -222,7 +222,16 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       refusal: 'forward-invalid',
     },
     'inclusion-request': {
-      message: { epoch, slot: noSlot, commitment, records: junk(32), rows: [], symbols: junk(0), signature },
+      message: {
+        epoch,
+        slot: noSlot,
+        commitment,
+        opening: [],
+        records: junk(32),
+        rows: [],
+        symbols: junk(0),
+        signature,
+      },
       refusal: 'inclusion-request-invalid',
     },
     refusal: {

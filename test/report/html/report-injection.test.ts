@@ -60,7 +60,6 @@ const hostile: [string, string][] = [
         statistics: {
           ...statistics,
           fields: [{ field: INJECTION, count: INJECTION, sum: INJECTION, mean: INJECTION }],
-          outliers: [{ bank: INJECTION, field: INJECTION, figure: 'count' }],
         },
       }),
     ),

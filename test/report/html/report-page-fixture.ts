@@ -24,10 +24,9 @@ export const aDecision = {
   margin: 1,
 };
 export const statistics = {
-  mode: 'open',
+  mode: 'on',
   banks: ['a', 'b', 'c'],
   fields: [{ field: 'amount', count: '3000', sum: '-1234567.80', mean: '-411.52' }],
-  outliers: [{ bank: 'b', field: 'amount', figure: 'mean' }],
 } as const;
 export const aBreak = {
   key: '1',

@@ -97,15 +97,13 @@ describe('the page', () => {
       expect(markup).toContain(text);
   });
 
-  it('shows statistics, outliers, suspicions, the rate limit and how disputed fields were decided', () => {
+  it('shows statistics, suspicions, the rate limit and how disputed fields were decided', () => {
     const markup = page(
       sampleReport({ statistics, suspicions: [{ bank: 'c', reason: 'false share', by: ['a'] }] }),
       { decided: [aDecision] },
     );
     for (const text of [
       '<td class="number" data-value="-1234567.8">-1,234,567.80</td>',
-      'its mean of amount lies far from the others’',
-      'published for each bank',
       'c: false share (reported by a, not proven)',
       'Disputed fields, decided (1)',
       '<td>disclosureRateLimit</td><td><code>16384</code></td>',
@@ -118,7 +116,7 @@ describe('the page', () => {
     expect(outside(bare)).not.toMatch(
       /Column statistics|suspicions|Disputed fields|Breaks|What went between/,
     );
-    expect(page(sampleReport({ statistics: { ...statistics, fields: [], outliers: [] } }))).toContain(
+    expect(page(sampleReport({ statistics: { ...statistics, fields: [] } }))).toContain(
       'No field outside the key is a number',
     );
   });

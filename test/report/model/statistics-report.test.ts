@@ -22,16 +22,15 @@ const datasetOf = (...rows: [bigint, bigint | null, bigint][]): Dataset =>
     schema,
     rows.map(([id, amount, pieces]) => [id, 'x', amount, pieces]),
   );
-const report = (opened: OpenedStatistics | null, statistics: StatisticsMode = 'open') =>
+const report = (opened: OpenedStatistics | null, statistics: StatisticsMode = 'on') =>
   statisticsReport({ schema, parameters: { ...DEFAULT_PARAMETERS, statistics } }, opened);
 
-/** Returns the opened statistics of these datasets, bank by bank. */
+/** Returns the opened statistics of these datasets. */
 function opened(...datasets: Dataset[]): OpenedStatistics {
   const each = datasets.map(columnStatistics);
   return {
     banks: datasets.map((_, i) => `bank-${i}`),
     totals: each[0]!.map((_, i) => each.reduce((sum, own) => sum + own[i]!, 0n)),
-    each,
   };
 }
 
@@ -39,13 +38,12 @@ describe('statistics as a report has them', () => {
   it('are count, sum and mean of every numeric field outside the key, in the field’s scale', () => {
     const found = report(opened(datasetOf([1n, 1250n, 3n], [2n, null, 4n]), datasetOf([1n, 1n, 4n])));
     expect(found).toEqual({
-      mode: 'open',
+      mode: 'on',
       banks: ['bank-0', 'bank-1'],
       fields: [
         { field: 'amount', count: '2', sum: '12.51', mean: '6.26' },
         { field: 'pieces', count: '3', sum: '11', mean: '4' },
       ],
-      outliers: [],
     });
   });
 
@@ -63,24 +61,13 @@ describe('statistics as a report has them', () => {
     expect(report(opened(datasetOf([1n, null, 0n])))!.fields[0]).toMatchObject({ count: '0', mean: null });
   });
 
-  it('name the banks that are outliers where each was opened, and nobody where only sums were', () => {
-    const usual = datasetOf([1n, 1000n, 1n], [2n, 1000n, 1n]);
-    const odd = datasetOf([1n, 1000n, 1n], [2n, 900_000n, 1n]);
-    const statistics = opened(usual, usual, odd, usual);
-    expect(report(statistics)!.outliers).toEqual([{ bank: 'bank-2', field: 'amount', figure: 'mean' }]);
-    expect(report({ ...statistics, each: null }, 'on')).toMatchObject({
-      mode: 'on',
-      outliers: [],
-    });
-  });
-
   it('stand whatever a Byzantine bank makes of the sums', () => {
     const totals = [-5n, 2n ** 250n, 1n, 0n, 7n, 0n];
-    expect(report({ banks: ['a'], totals, each: null })!.fields).toEqual([
+    expect(report({ banks: ['a'], totals })!.fields).toEqual([
       { field: 'amount', count: '-5', sum: `${2n ** 250n / 100n}.24`, mean: null },
       { field: 'pieces', count: '0', sum: '7', mean: null },
     ]);
-    expect(report({ banks: [], totals: [], each: null })!.fields[0]).toMatchObject({
+    expect(report({ banks: [], totals: [] })!.fields[0]).toMatchObject({
       count: '0',
       mean: null,
     });

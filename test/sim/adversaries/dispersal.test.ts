@@ -102,7 +102,7 @@ describe('bad-shares', () => {
   });
 
   it('has wrong shares of statistics where they are shared', () => {
-    const { seen, attacker } = run('bad-shares', { statistics: 'on' });
+    const { seen, attacker } = run('bad-shares', { statistics: 'sharing' });
     const shares = sentOf(attacker, 'slices').map(({ message }) => message.envelope.share);
     expect(shares.every((share) => share !== null)).toBe(true);
     expect(judged(seen, attacker).some(({ verdict }) => verdict !== 'valid')).toBe(true);
@@ -169,7 +169,7 @@ describe('late-inclusion', () => {
 
 describe('reticent', () => {
   it('attests nothing, tells one bank what it holds, and is an input all the same', () => {
-    const { seen, attacker } = run('reticent', { statistics: 'on' });
+    const { seen, attacker } = run('reticent', { statistics: 'sharing' });
     expect(sentOf(attacker, 'vote').every(({ message }) => message.electorate === null)).toBe(true);
     const told = sentOf(attacker, 'acknowledgement').map(({ to }) => to);
     expect(told.length).toBeGreaterThan(0);
@@ -215,7 +215,7 @@ describe('feigned-lack', () => {
 
 describe('forge-stats', () => {
   it('gives back a share of the sum that is none, and is suspected of it or not needed', () => {
-    const { seen, attacker } = run('forge-stats', { statistics: 'on' });
+    const { seen, attacker } = run('forge-stats', { statistics: 'sharing' });
     const shares = sentOf(attacker, 'release').flatMap(({ message }) =>
       message.share ? [message.share] : [],
     );

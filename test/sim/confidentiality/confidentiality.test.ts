@@ -9,7 +9,14 @@ import {
   type AttackContext,
   defineAdversary,
 } from '../../../src/sim/adversaries/adversary.js';
-import { AMOUNT, CUSTOMER, datasetsOf, REFERENCE, type Setup } from '../simulate/disputed-fixture.js';
+import {
+  AMOUNT,
+  CUSTOMER,
+  datasetsOf,
+  REFERENCE,
+  type Setup,
+  totalsBy,
+} from '../simulate/disputed-fixture.js';
 import {
   CoalitionSearch,
   type Leak,
@@ -53,13 +60,13 @@ function leaksOf(transcript: Transcript, coalitions?: readonly (readonly number[
 describe('what any f banks can read', () => {
   it.each([
     [4, 'none'],
-    [4, 'on'],
-    [4, 'open'],
+    [4, 'sharing'],
+    [4, 'leader'],
     [7, 'none'],
-    [7, 'on'],
-    [7, 'open'],
+    [7, 'sharing'],
+    [7, 'leader'],
   ] as const)('of %i honest banks, statistics %s, is what the rules let out', (banks, statistics) => {
-    const transcript = transcriptOf(datasetsFor(banks), { parameters: { statistics } });
+    const transcript = transcriptOf(datasetsFor(banks), totalsBy(statistics));
     expect(transcript.violations).toEqual([]);
     expect(new CoalitionSearch(transcript).size.dealings).toBe(banks);
     expect(leaksOf(transcript)).toEqual([]);
@@ -73,24 +80,24 @@ describe('what any f banks can read', () => {
   });
 
   it.each([
-    [4, 'falsify', 'on'],
+    [4, 'falsify', 'sharing'],
     [4, 'collude', 'none'],
-    [4, 'silent', 'open'],
-    [4, 'lying-leader', 'on'],
-    [4, 'equivocate', 'on'],
-    [7, 'collude', 'open'],
-    [7, 'silent', 'on'],
+    [4, 'silent', 'leader'],
+    [4, 'lying-leader', 'sharing'],
+    [4, 'equivocate', 'sharing'],
+    [7, 'collude', 'leader'],
+    [7, 'silent', 'sharing'],
     [4, 'feigned-lack', 'none'],
-    [7, 'feigned-lack', 'on'],
-    [4, 'copycat', 'on'],
-    [4, 'censor', 'open'],
-    [4, 'late-inclusion', 'on'],
-    [4, 'split-slices', 'open'],
-    [4, 'bad-shares', 'on'],
-    [4, 'withhold-slices', 'on'],
-    [4, 'corrupt-slices', 'open'],
+    [7, 'feigned-lack', 'sharing'],
+    [4, 'copycat', 'sharing'],
+    [4, 'censor', 'leader'],
+    [4, 'late-inclusion', 'sharing'],
+    [4, 'split-slices', 'leader'],
+    [4, 'bad-shares', 'sharing'],
+    [4, 'withhold-slices', 'sharing'],
+    [4, 'corrupt-slices', 'leader'],
     [4, 'false-attestation', 'none'],
-    [7, 'forge-stats', 'on'],
+    [7, 'forge-stats', 'sharing'],
   ] as const)(
     'of %i banks, the last f of them %s, statistics %s, is what the rules let out',
     (banks, name, statistics) => {
@@ -99,7 +106,7 @@ describe('what any f banks can read', () => {
       );
       const transcript = transcriptOf(datasetsFor(banks), {
         byzantine,
-        parameters: { statistics },
+        ...totalsBy(statistics),
       });
       expect(transcript.violations).toEqual([]);
       expect(leaksOf(transcript)).toEqual([]);
@@ -240,7 +247,7 @@ describe('the search rings', () => {
           { to: ACCOMPLICE, bytes: encode({ type: 'release', certificate: FORGED, slices: [], share }) },
         ];
       }),
-      { parameters: { statistics: 'on' } },
+      totalsBy('sharing'),
     );
     expect(leaks).toEqual(
       expect.arrayContaining([

@@ -86,6 +86,7 @@ function epoch(banks: number, faults: number, attacker: number) {
   const sums = new Map<number, Vector>();
   const { simulation, outputs, record, honest } = run(datasets, {
     faults,
+    sharesStatistics: true,
     byzantine: { [attacker]: late },
     onSend: (from, to, bytes) => {
       const message = read(bytes);

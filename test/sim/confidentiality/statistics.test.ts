@@ -19,7 +19,7 @@ function figures({ entries }: Dataset): bigint[] {
 
 /** Runs an epoch, and returns the statistics that all honest banks saw, and each bank's own. */
 function opened(banks: number, setup: Setup) {
-  const { simulation, record, honest, outputs } = run(datasets(banks), setup);
+  const { simulation, record, honest, outputs } = run(datasets(banks), { sharesStatistics: true, ...setup });
   expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   const { inputs } = record.sealed[honest[0]!]!;
@@ -29,7 +29,7 @@ function opened(banks: number, setup: Setup) {
   return { statistics: all[0]!, own, inputs, quorum: simulation.consortium.manifest.quorum };
 }
 
-describe('aggregate statistics', () => {
+describe('secret-shared statistics', () => {
   it.each([
     [4, {}],
     [4, { 1: 'falsify' }],
@@ -46,7 +46,6 @@ describe('aggregate statistics', () => {
     'of %i banks, Byzantine banks %o, are the exact sums over the banks that they name',
     (banks, byzantine) => {
       const { statistics, own, inputs, quorum } = opened(banks, { byzantine: byzantine });
-      expect(statistics.each).toBeNull();
       // A total over few banks would tell much of each.
       expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
       for (const name of statistics.banks) expect(inputs.map((bank) => `bank-${bank}`)).toContain(name);
@@ -79,24 +78,24 @@ describe('totals over too few', () => {
   });
 });
 
-describe('open statistics', () => {
+describe('totals through the leader', () => {
+  const throughLeader = (banks: number, byzantine: NonNullable<Setup['byzantine']>) =>
+    opened(banks, { byzantine, sharesStatistics: false });
+
   it.each([
     [4, { 1: 'falsify' }],
     [7, { 2: 'collude', 6: 'silent' }],
-  ] as const)(
-    'of %i banks, Byzantine banks %o, are those of every bank that they name, and their sums',
-    (banks, byzantine) => {
-      const { statistics, own, quorum } = opened(banks, {
-        byzantine: byzantine,
-        parameters: { statistics: 'open' },
-      });
-      expect(statistics.banks.length).toBeGreaterThanOrEqual(Math.max(quorum, banks > 6 ? 5 : 4));
-      expect(statistics.each).toEqual(statistics.banks.map(own));
-      expect(statistics.totals).toEqual(
-        statistics.totals.map((_, f) => statistics.banks.reduce((sum, name) => sum + own(name)[f]!, 0n)),
-      );
-    },
-  );
+  ] as const)('of %i banks, Byzantine banks %o, are the exact sums over all inputs', (banks, byzantine) => {
+    const { statistics, own, inputs } = throughLeader(banks, byzantine);
+    expect(statistics.banks).toEqual(inputs.map((bank) => `bank-${bank}`));
+    expect(statistics.totals).toEqual(
+      [0, 1, 2].map((f) => statistics.banks.reduce((sum, name) => sum + own(name)[f]!, 0n)),
+    );
+  });
+
+  it('are not stated over fewer than f + 3 inputs', () => {
+    expect(throughLeader(4, { 0: 'silent' }).statistics).toBeNull();
+  });
 });
 
 describe('no statistics', () => {

@@ -51,6 +51,7 @@ function misclaims({ context, bank, sent, received }: Attacker, seen: ObservedSi
     header: seal.header,
     saltProof,
     commitments: [],
+    openingSum: [],
     table: encoded,
     symbols: new Uint8Array(0),
   };
@@ -81,12 +82,11 @@ export const PROVABLE: Readonly<Record<string, Provable>> = {
     must: (attacker, seen) => wasOpened(attacker, seen) && misclaims(attacker, seen),
   },
   'forge-stats': {
-    kinds: ['bad-shares', 'bad-slices'],
+    kinds: ['bad-shares'],
     must: (attacker, seen) => {
       if (!attacker.context?.memory.get('deals falsely')) return false;
       const { statistics } = seen.cell;
-      if (statistics === 'open') return wasOpened(attacker, seen);
-      return statistics === 'on' && dealtInAgreed(attacker, seen).length > 0;
+      return statistics === 'sharing' && dealtInAgreed(attacker, seen).length > 0;
     },
   },
 };

@@ -1,4 +1,4 @@
-import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import type { TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { describeGuarantees } from './guarantees.js';
 
 describeGuarantees(
@@ -7,7 +7,7 @@ describeGuarantees(
 );
 
 // Four Byzantine banks among thirteen banks: all strategies in five runs, and all modes.
-const among = (statistics: StatisticsMode) => [{ banks: 13, seed: 1, statistics, leads: true }];
+const among = (statistics: TotalsRoute) => [{ banks: 13, seed: 1, statistics, leads: true }];
 describeGuarantees(
   [
     'lying-leader,replay,garbage-sketch,corrupt-slices',
@@ -16,5 +16,5 @@ describeGuarantees(
   ],
   among('none'),
 );
-describeGuarantees(['crash,falsify,equivocate,withhold-slices'], among('open'));
-describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('on'));
+describeGuarantees(['crash,falsify,equivocate,withhold-slices'], among('leader'));
+describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('sharing'));

@@ -70,12 +70,12 @@ function expectAttacker(attacker: Attacker, seen: ObservedSimulation, state: Ban
 
 type Place = Omit<Cell, 'mix'>;
 
-const MODES = ['none', 'on', 'open'] as const;
+const MODES = ['none', 'sharing', 'leader'] as const;
 /** The strategies that act only as leader, and are therefore always run as one. */
 const LEADERS = new Set(['lying-leader', 'censor', 'copycat']);
 /** The strategies that attack a leader, and are therefore always run as followers. */
 const FOLLOWERS = new Set(['late-inclusion', 'garbage-sketch']);
-/** The strategies that alter a dispersal. They run with statistics on, so that there always is one. */
+/** The strategies that alter a dispersal. They run with secret sharing, so that there always is one. */
 const ON_STATISTICS = new Set(['forge-stats', 'corrupt-slices', 'bad-shares']);
 
 /**
@@ -85,7 +85,7 @@ const ON_STATISTICS = new Set(['forge-stats', 'corrupt-slices', 'bad-shares']);
  */
 function smallPlaces(strategy: string, turn: number): Place[] {
   return [4, 5 + (turn % 2), 7].map((banks, i) => {
-    const modes = ON_STATISTICS.has(strategy) ? MODES.slice(1) : MODES;
+    const modes = ON_STATISTICS.has(strategy) ? (['sharing'] as const) : MODES;
     const leads = LEADERS.has(strategy) || (!FOLLOWERS.has(strategy) && (turn + i) % 2 === 0);
     return { banks, seed: i + 1, statistics: modes[(turn + i) % modes.length]!, leads };
   });

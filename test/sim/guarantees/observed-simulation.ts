@@ -1,6 +1,6 @@
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import { DEFAULT_PARAMETERS, type TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
@@ -15,6 +15,7 @@ import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
+import { totalsBy } from '../simulate/disputed-fixture.js';
 
 /** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */
 export const suite = defaultSuite(await loadRememberingBls());
@@ -26,7 +27,7 @@ export interface Cell {
   readonly seed: number;
   /** The names of the strategies, assigned to the Byzantine banks in turn. */
   readonly mix: readonly string[];
-  readonly statistics: StatisticsMode;
+  readonly statistics: TotalsRoute;
   /** Set if the leader of the first view is Byzantine. It then has the first strategy. */
   readonly leads: boolean;
 }
@@ -92,7 +93,7 @@ export function runCell(cell: Cell): ObservedSimulation {
     network,
     suite,
     seed: CONSORTIUM_SEED,
-    parameters: { statistics },
+    ...totalsBy(statistics),
   });
   const record = simulation.runEpoch();
   const held = new Map(honest.flatMap((bank) => record.evidence[bank]!.map((e) => [e.accused, e] as const)));
@@ -133,7 +134,11 @@ function scheduleOf({ banks, statistics }: Cell): readonly number[] {
     schema,
     suite,
     random: new Random(CONSORTIUM_SEED).fork('consortium'),
-    parameters: { ...DEFAULT_PARAMETERS, delta: networkPreset('synchronous', { banks }).deltaMs, statistics },
+    parameters: {
+      ...DEFAULT_PARAMETERS,
+      delta: networkPreset('synchronous', { banks }).deltaMs,
+      ...totalsBy(statistics).parameters,
+    },
   });
   const { schedule } = genesisChain(manifest);
   schedules.set(name, schedule);

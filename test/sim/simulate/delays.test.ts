@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import type { TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -9,12 +9,13 @@ import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/ad
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
+import { totalsBy } from './disputed-fixture.js';
 
 const suite = defaultSuite(await loadRememberingBls());
 
 interface Setting {
   readonly banks: number;
-  readonly statistics: StatisticsMode;
+  readonly statistics: TotalsRoute;
   readonly disputed?: number;
   readonly votes?: 'all' | 'leader';
   /** The strategy of one bank that does not lead. */
@@ -56,7 +57,7 @@ function epoch(
     network: networkPreset('synchronous', { banks }),
     suite,
     seed: 1,
-    parameters: { statistics },
+    ...totalsBy(statistics),
     voteRoute: votes,
   });
   const { delays, views, slots, complete, sealed } = simulation.runEpoch();
@@ -86,7 +87,8 @@ describe('message delays from the new-view message to agreement, with votes to a
   it('are five where nothing is sliced, six with slices, and one more where the draft is partial', () => {
     const setting = { banks: 7, statistics: 'none', votes: 'all' } as const;
     expect(course(setting)).toEqual(inOneSlot(5));
-    expect(course({ ...setting, statistics: 'on' })).toEqual(inOneSlot(6));
+    expect(course({ ...setting, statistics: 'leader' })).toEqual(inOneSlot(5));
+    expect(course({ ...setting, statistics: 'sharing' })).toEqual(inOneSlot(6));
     expect(course({ ...setting, adversary: adversaries.silent! })).toEqual(inOneSlot(6));
   });
 });
@@ -96,17 +98,16 @@ describe('message delays from the new-view message to agreement, with votes to t
     for (const banks of [4, 6, 7]) expect(course({ banks, statistics: 'none' })).toEqual(inOneSlot(7));
   });
 
-  it('are eight with slices: for statistics in either mode, or for disputed keys', () => {
-    for (const statistics of ['on', 'open'] as const)
-      expect(course({ banks: 4, statistics })).toEqual(inOneSlot(8));
-    for (const statistics of ['none', 'on'] as const)
+  it('are eight with slices: for secret-shared statistics, or for disputed keys', () => {
+    expect(course({ banks: 4, statistics: 'sharing' })).toEqual(inOneSlot(8));
+    for (const statistics of ['none', 'leader', 'sharing'] as const)
       expect(course({ banks: 7, statistics, disputed: 0.1 })).toEqual(inOneSlot(8));
   });
 
   it('are ten when banks hold different slices: what was attested is proposed in the next slot', () => {
     const adversary = withholding('partial', ({ type }, to) => type === 'slices' && to % 2 === 0);
     for (const banks of [4, 6])
-      expect(course({ banks, statistics: 'on', adversary })).toEqual({
+      expect(course({ banks, statistics: 'sharing', adversary })).toEqual({
         delays: 10,
         views: 1,
         slots: 2,
@@ -116,7 +117,7 @@ describe('message delays from the new-view message to agreement, with votes to t
   it('are as many when a bank is silent from the start: what is waited for it is no message', () => {
     for (const banks of [4, 6]) {
       expect(course({ banks, statistics: 'none', adversary: adversaries.silent! })).toEqual(inOneSlot(7));
-      expect(course({ banks, statistics: 'on', adversary: adversaries.silent! })).toEqual(inOneSlot(8));
+      expect(course({ banks, statistics: 'sharing', adversary: adversaries.silent! })).toEqual(inOneSlot(8));
     }
   });
 
@@ -128,7 +129,7 @@ describe('message delays from the new-view message to agreement, with votes to t
     // Also where five of six banks would be inputs enough: nobody drafts without it.
     for (const banks of [4, 6, 7]) {
       expect(course({ banks, statistics: 'none', adversary })).toEqual({ delays: 9, views: 1, slots: 2 });
-      expect(course({ banks, statistics: 'on', adversary })).toEqual({
+      expect(course({ banks, statistics: 'sharing', adversary })).toEqual({
         delays: 12,
         views: 1,
         slots: 3,
@@ -140,7 +141,7 @@ describe('message delays from the new-view message to agreement, with votes to t
     const adversary = withholding('late', ({ type }) => type === 'commitment');
     for (const banks of [4, 7]) {
       expect(course({ banks, statistics: 'none', adversary })).toEqual({ delays: 11, views: 1, slots: 2 });
-      expect(course({ banks, statistics: 'on', adversary })).toEqual({
+      expect(course({ banks, statistics: 'sharing', adversary })).toEqual({
         delays: 12,
         views: 1,
         slots: 2,

@@ -79,7 +79,7 @@ describe('the default rate limit', () => {
         key: ['id'],
         fields: { id: { type: 'integer' }, note: { type: 'string', maxLength }, amount: { type: 'integer' } },
       });
-      const heaviest = { schema: wide, statistics: 'open', oprf: {} } as Parameters<typeof payloadLimit>[0];
+      const heaviest = { schema: wide, oprf: {} } as Parameters<typeof payloadLimit>[0];
       const limit = defaultDisclosureRateLimit(wide);
       expect(payloadLimit(heaviest, limit)).toBeLessThan(MAX_PAYLOAD);
       expect(payloadLimit(heaviest, limit + 1)).toBe(MAX_PAYLOAD);

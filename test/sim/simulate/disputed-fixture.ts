@@ -1,4 +1,4 @@
-import type { ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
+import type { ProtocolParameters, TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -71,6 +71,7 @@ export interface Setup {
   readonly parameters?: Partial<ProtocolParameters>;
   readonly initialSymbols?: number;
   readonly network?: NetworkModel;
+  readonly sharesStatistics?: boolean;
   readonly patience?: number;
   readonly oprf?: SimulatedOprfOptions | undefined;
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
@@ -106,6 +107,7 @@ export function simulationOf(
     initialSymbols: setup.initialSymbols,
     parameters: { disclosureRateLimit: 1 << 14, ...parameters },
     oprf: setup.oprf,
+    sharesStatistics: setup.sharesStatistics,
     ...(setup.patience && { patience: setup.patience }),
     ...(onSend && { onSend }),
     ...(onOutput && { onOutput }),
@@ -141,3 +143,9 @@ export function requestOf(outputs: readonly Output[]) {
   for (const output of outputs) if (output.type === 'reconcile') return output.request;
   throw new Error('nothing to reconcile');
 }
+
+/** Returns the options of a simulation under `shared` whose totals take this route. */
+export const totalsBy = (route: TotalsRoute) => ({
+  parameters: { statistics: route === 'none' ? 'none' : 'on' } as const,
+  sharesStatistics: route === 'sharing',
+});

@@ -3,8 +3,8 @@ import { verifyAttestations } from '../../../src/protocol/draft/attestations.js'
 import { agreedValue, draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   type NetOptions,
   type Packet,
@@ -69,7 +69,7 @@ bank, and the results.`,
   },
   {
     name: 'fault-free-with-slices',
-    happens: 'All banks are honest, their datasets are the same, totals of the columns are opened.',
+    happens: 'All banks are honest, their datasets are the same, totals of the columns are secret-shared.',
     interesting: `Every bank deals shares of its statistics to every other before it attests: one delay more, and all to
 all. Nobody gives back a share before it has seen the commit certificate.`,
   },
@@ -137,7 +137,7 @@ both halves make a certificate together, all enter view 1 at once, and B decides
   },
   {
     name: 'inclusion-request',
-    happens: "C's commitment never reaches the leader. Totals are opened.",
+    happens: "C's commitment never reaches the leader. Totals are secret-shared.",
     interesting: `With n = 3f + 1 a draft without C is partial. B and D forward it to C, which requests inclusion, and they refuse
       to attest. The leader drafts again and includes C as its request says. C need not attest, and acknowledges the slices that it holds.`,
     options: (places) => ({
@@ -146,7 +146,7 @@ both halves make a certificate together, all enter view 1 at once, and B decides
   },
   {
     name: 'different-slices',
-    happens: 'What B deals never reaches D. Totals are opened.',
+    happens: 'What B deals never reaches D. Totals are secret-shared.',
     interesting: `D waits, forwards the draft to B, waits again, and attests without B's slices. The lists differ, so the leader
       proposes the slices that a quorum holds in a slot of its own, which takes two more delays. B's slices are agreed, so D lacks
       a summand of the totals. It cannot give A the share that A expects from it, and 3 Δ after consensus both ask other banks.`,
@@ -259,7 +259,7 @@ function fixtureOf({
   const name = JSON.stringify([banks, parameters, votes, initialSymbols]);
   const made =
     fixtures.get(name) ??
-    consortium(banks, Math.floor((banks - 1) / 3), { parameters, votes, initialSymbols });
+    dealingConsortium(banks, Math.floor((banks - 1) / 3), { parameters, votes, initialSymbols });
   fixtures.set(name, made);
   return made;
 }

@@ -39,7 +39,7 @@ describe('what is refused before anything runs', () => {
     [
       'an unknown mode',
       () => reconciling({ schema, datasets: four, statistics: 'all' }),
-      'statistics is "all", not one of none, on, open',
+      'statistics is "all", not one of none, on',
     ],
     [
       'an unknown network',

@@ -1,11 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
@@ -109,37 +107,17 @@ describe('a run without faults', () => {
     expect(perBank.every(({ signatures, verifications }) => signatures > 0 && verifications > 0)).toBe(true);
   });
 
-  it('opens no statistics, their sums, or each bank’s, by mode', async () => {
-    const [none, on, open] = [
+  it('opens no statistics or their sums, by mode', async () => {
+    const [none, on] = [
       await simulationReport({ ...small, statistics: 'none' }),
       await simulationReport({ ...small, statistics: 'on' }),
-      await simulationReport({ ...small, statistics: 'open' }),
     ];
-    for (const report of [none, on, open]) expectSound(report);
+    for (const report of [none, on]) expectSound(report);
     expect(none.statistics).toBeNull();
-    expect(aggregate.statistics).toMatchObject({ mode: 'on', outliers: [] });
-    expect(aggregate.statistics!.fields).toEqual(open.statistics!.fields);
-    expect(open.statistics).toMatchObject({ mode: 'open', banks: ['bank-1', 'bank-2', 'bank-3', 'bank-4'] });
-    expect(open.statistics!.fields).toMatchObject([
+    expect(on.statistics).toMatchObject({ mode: 'on', banks: ['bank-1', 'bank-2', 'bank-3', 'bank-4'] });
+    expect(on.statistics!.fields).toMatchObject([
       { field: 'amount', mean: expect.stringMatching(/^\d+\.\d\d$/) },
     ]);
-  });
-
-  it('names the Byzantine banks’ means as outliers where each bank’s statistics are opened', async () => {
-    const inflate = defineAdversary({
-      name: 'inflate',
-      records: ({ schema, entries }) =>
-        Dataset.fromRecords(
-          schema,
-          entries.map(({ values }, i) => values.with(3, (values[3] as bigint) * (i < 5 ? 100n : 1n))),
-        ),
-    });
-    const options = { banks: 7, records: 120, divergence: 0, adversaries: [inflate] } as const;
-    const report = await simulationReport({ ...options, statistics: 'open' });
-    expect([report.agreement, report.violations]).toEqual([true, []]);
-    const byzantine = report.perBank.filter(({ honest }) => !honest).map(({ id }) => id);
-    expect(report.statistics!.outliers.map(({ bank }) => bank)).toEqual(byzantine);
-    expect((await simulationReport(options)).statistics!.outliers).toEqual([]);
   });
 });
 

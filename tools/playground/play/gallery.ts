@@ -38,8 +38,8 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
     scenario: { byzantine: 1, strategy: 'withhold-slices', lead: 'last', disputes: 1 },
   },
   'Forged statistics': {
-    attack: 'The banks add up their totals in secret, and one hands in a forged share of the sum.',
-    defence: 'It does not fit what was promised before, and the right sum comes from the other shares.',
-    scenario: { byzantine: 1, strategy: 'forge-stats', lead: 'last', statistics: 'on' },
+    attack: 'The banks add up their totals, and one hands in forged figures.',
+    defence: 'They do not fit what it has signed, so the others finish without it.',
+    scenario: { byzantine: 1, strategy: 'bad-opening', lead: 'last', statistics: 'on' },
   },
 };

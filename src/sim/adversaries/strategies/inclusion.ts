@@ -4,6 +4,7 @@
 
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
 import { maxRequestSymbols, recordsIn } from '../../../protocol/proposal/inclusion.js';
+import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
@@ -167,6 +168,7 @@ function ownInclusionRequest(
     epoch: bank.chain.epoch,
     slot,
     commitment: draft.commitments[place]!,
+    opening: ownOpening({ manifest: context.manifest, own }),
     ...recordsIn(own, read),
     symbols,
   };

@@ -5,6 +5,7 @@
 import { type QuorumCertificate, timeoutStatement } from '../../../consortium/consensus/certificate.js';
 import { TimeoutCollector } from '../../../consortium/consensus/pacemaker.js';
 import { nextChain } from '../../../consortium/manifest/chain.js';
+import { ORDER } from '../../../crypto/groups/scalar-codec.js';
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
 import type { EpochContext } from '../../../protocol/context.js';
@@ -22,6 +23,7 @@ import {
 } from '../../../protocol/draft/draft.js';
 import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
 import { commonSketch } from '../../../protocol/proposal/inclusion.js';
+import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
@@ -107,16 +109,18 @@ function draftWithoutLeader(draft: DraftProposal, context: AttackContext): Draft
   const commitments = draft.commitments.toSpliced(place, 1);
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
   const symbols = isPartial(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
+  const opening = ownOpening({ manifest, own: ownData(context) });
+  const openingSum = draft.openingSum.map((sum, i) => (sum + ORDER - opening[i]!) % ORDER);
   const header = {
     ...draft.header,
     inputs,
     includedByRequest: draft.header.includedByRequest.filter((bank) => bank !== index),
-    commitments: commitmentsDigest(commitments),
+    commitments: commitmentsDigest(commitments, openingSum),
     symbols: symbolsDigest(draftSalt(draft.saltProof), symbols),
   };
   const rule = tableRule(manifest, context.bank.chain, header);
   const table = buildConflictTable(inputs.length, holdings, rule);
-  return withTable({ ...draft, header, commitments, symbols }, table, rule);
+  return withTable({ ...draft, header, commitments, openingSum, symbols }, table, rule);
 }
 
 /**

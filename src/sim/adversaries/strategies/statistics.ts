@@ -1,5 +1,5 @@
 /**
- * Strategies that falsify the aggregate statistics or their zero-knowledge proofs.
+ * Strategies that falsify secret-shared statistics or their zero-knowledge proofs.
  */
 
 import type { StatisticsMode } from '../../../consortium/manifest/parameters.js';
@@ -165,7 +165,7 @@ const dealOtherFigures = replaceDealing((read, context) => {
 export const forgeStats = defineAdversary({
   name: 'forge-stats',
   description:
-    'releases a wrong share of the summed statistics, and may deal figures it did not commit to; with proofs, commits to false ones',
+    'under private or with proofs: releases a wrong share of the totals, and may deal figures it did not commit to; with proofs, commits to false ones',
   records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
     const dealsFalsely = remember(context, 'deals falsely', () => context.random.chance(0.5));

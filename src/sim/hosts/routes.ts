@@ -9,3 +9,13 @@ import type { VoteRoute } from '../../consortium/manifest/parameters.js';
 export function withVoteRoute(manifest: Manifest, route: VoteRoute = manifest.votes): Manifest {
   return route === manifest.votes ? manifest : Object.create(manifest, { votes: { value: route } });
 }
+
+/**
+ * Returns the same manifest, but with any statistics secret-shared, so that every input deals. Real consortia do that
+ * only under `private` or with proofs; this lets tests of dispersal run without the cost of an OPRF or a prover.
+ */
+export function withSecretSharing(manifest: Manifest): Manifest {
+  return manifest.totalsRoute === 'leader'
+    ? Object.create(manifest, { totalsRoute: { value: 'sharing' } })
+    : manifest;
+}

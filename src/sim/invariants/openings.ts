@@ -1,0 +1,73 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { addAll, verify } from '../../crypto/sharing/pedersen.js';
+import { FIGURES, statisticsFields, statisticsToScalars } from '../../data/records/statistics.js';
+import type { DraftProposal } from '../../protocol/draft/draft.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { CommitmentMessage, Message } from '../../protocol/wire/messages.js';
+import { GuaranteeChecker } from './facts.js';
+
+/**
+ * Checks the promises of totals that go through the leader, without the protocol's own checks of openings.
+ *
+ * - No honest bank sends an opening under `private` or with proofs.
+ * - An honest leader drafts only banks that have opened their own commitment.
+ * - Sealed totals are those that the inputs committed to, and exist exactly if there are at least f + 3 inputs.
+ */
+export class OpeningChecker extends GuaranteeChecker {
+  /** The commitments to statistics (hex) for which a Byzantine bank has sent a valid opening. */
+  readonly #opened = new Set<string>();
+  /** The epoch and totals that were checked last, since all banks should seal the same. */
+  #lastChecked = '';
+
+  /** Checks a message of any bank at the moment it is sent. */
+  onMessage(from: number, message: Message): void {
+    if (message.type === 'commitment' || message.type === 'inclusion-request') this.#onOpening(from, message);
+    if (message.type === 'refusal')
+      for (const request of message.inclusionRequests) this.#onOpening(from, request);
+    if (message.type === 'draft' && this.facts.honest.includes(from)) this.#onDraft(from, message.draft);
+  }
+
+  /** Checks the totals that an honest bank has sealed. */
+  onSealed({ epoch, draft, outcome }: Extract<Output, { type: 'sealed' }>): void {
+    const blinding = draft?.openingSum.at(-1);
+    if (!draft || !outcome || blinding === undefined) return;
+    const { statistics } = outcome;
+    const name = `${epoch}/${statistics?.totals}`;
+    if (name === this.#lastChecked) return;
+    this.#lastChecked = name;
+    const { inputs } = draft.header;
+    const areDue = inputs.length >= this.facts.faults + 3;
+    if (!statistics) {
+      if (areDue) this.alarm('result', `there are no totals over ${inputs.length} inputs`);
+      return;
+    }
+    if (!areDue)
+      this.alarm('confidentiality', `totals over ${inputs.length} banks reveal the figures of one of them`);
+    // `checkStatistics` compares the totals of honest inputs with their datasets.
+    if (inputs.every((bank) => this.facts.honest.includes(bank))) return;
+    const sum = unlessRefused(() => addAll(draft.commitments.map((each) => each.statistics)));
+    if (!sum || !verify(sum, statisticsToScalars(statistics.totals), blinding))
+      this.alarm('result', 'the totals are not those that the inputs committed to');
+  }
+
+  #onOpening(from: number, { commitment, opening }: Pick<CommitmentMessage, 'commitment' | 'opening'>): void {
+    const { honest, profile, provenRows, schema } = this.facts;
+    if (honest.includes(from)) {
+      const isSecret = profile === 'private' || provenRows !== undefined;
+      if (isSecret && opening.length > 0)
+        this.alarm('confidentiality', `${this.nameOf(from)} sends statistics in clear`);
+      return;
+    }
+    const name = toHex(commitment.statistics);
+    if (this.#opened.has(name) || opening.length !== FIGURES * statisticsFields(schema).length + 1) return;
+    if (verify(commitment.statistics, opening.slice(0, -1), opening.at(-1)!)) this.#opened.add(name);
+  }
+
+  #onDraft(leader: number, { commitments, openingSum }: DraftProposal): void {
+    if (openingSum.length === 0) return;
+    for (const { bank, statistics } of commitments)
+      if (!this.facts.honest.includes(bank) && !this.#opened.has(toHex(statistics)))
+        this.alarm('integrity', `${this.nameOf(leader)} drafts ${this.nameOf(bank)} without a valid opening`);
+  }
+}
