@@ -33,6 +33,7 @@ import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversa
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { guessingAttack } from '../../src/sim/adversaries/strategies/guessing.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
+import { createMessageReader } from '../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import { combineAdversaries } from '../../test/sim/adversaries/combine.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../../test/sim/confidentiality/guess-search.js';
@@ -76,6 +77,8 @@ interface Findings {
   readonly guessed: ReadonlySet<number>;
   /** The number of changed balances that it computed from totals. */
   readonly changes: number;
+  /** The number of epochs in which it was sent an honest bank's own statistics. */
+  readonly exposures: number;
   /** The OPRF elements that it obtained for guesses, by digest (hex). */
   readonly evaluated: ReadonlyMap<string, Uint8Array>;
   readonly note?: string;
@@ -190,11 +193,26 @@ function differenced(epochs: readonly Epoch[], banks: readonly number[]): number
   }).length;
 }
 
+/** Counts the epochs in which an honest bank sent one of these banks the opening of its statistics. */
+function exposuresTo(epochs: readonly Epoch[], banks: readonly number[]): number {
+  const read = createMessageReader(BANKS);
+  const exposes = ({ from, to, bytes }: Epoch['sent'][number]): boolean => {
+    const message = from < VICTIMS && banks.includes(to) ? read(bytes) : null;
+    return message !== null && 'opening' in message && message.opening.length > 0;
+  };
+  return epochs.filter(({ sent }) => sent.some(exposes)).length;
+}
+
 /** A member that follows the protocol, keeps what it is sent and asks for no OPRF evaluation beyond its own records. */
 function curiousMember(profile: Profile): Findings {
   const epochs = run(profile);
   const banks = [BANKS - 1];
-  return { ...recover(epochs, { banks }), changes: differenced(epochs, banks), evaluated: new Map() };
+  return {
+    ...recover(epochs, { banks }),
+    changes: differenced(epochs, banks),
+    exposures: exposuresTo(epochs, banks),
+    evaluated: new Map(),
+  };
 }
 
 /**
@@ -224,7 +242,12 @@ function byzantineBanks(profile: Profile, banks: number[], strategies: string[])
     const { clear, guessed } = recover([led], { banks, bought: evaluated });
     for (const account of [...clear, ...guessed]) known.add(account);
   });
-  return { ...recover(epochs, { banks, bought: evaluated }), changes: differenced(epochs, banks), evaluated };
+  return {
+    ...recover(epochs, { banks, bought: evaluated }),
+    changes: differenced(epochs, banks),
+    exposures: exposuresTo(epochs, banks),
+    evaluated,
+  };
 }
 
 /** Returns the proof of an account's OPRF output, which a receipt of absence needs under `private`. */
@@ -283,6 +306,7 @@ function outsider(profile: Profile): Findings {
     clear: new Set(),
     guessed: accountsAmong(new Set(records.filter((digest) => text.includes(digest)))),
     changes: 0,
+    exposures: 0,
     evaluated: new Map(),
     note: `${keys.length} account numbers recognised, ${confirmed} seals confirm a guess, ${evidence} pieces of evidence`,
   };
@@ -301,12 +325,13 @@ printHeader([
   'profile',
   ...columns,
   `changes from totals (of ${EPOCHS - 1})`,
+  `epochs with a bank's figures (of ${EPOCHS})`,
   'OPRF outputs obtained',
 ]);
 const notes: string[] = [];
 for (const [attacker, attack] of Object.entries(ATTACKERS))
   for (const profile of ['shared', 'private'] as const) {
-    const { clear, guessed, changes, evaluated, note } = attack(profile);
+    const { clear, guessed, changes, exposures, evaluated, note } = attack(profile);
     const cells = HELD_BY.map((_, more) => {
       const accounts = secrets.filter(({ holders }) => holders.length === more + 1);
       const countIn = (set: ReadonlySet<number>) => accounts.filter(({ account }) => set.has(account)).length;
@@ -316,9 +341,12 @@ for (const [attacker, attack] of Object.entries(ATTACKERS))
       return [sent > 0 && `${sent} sent`, found > 0 && `${found} guessed`].filter(Boolean).join(', ') || '0';
     });
     const paid = accountsAmong(evaluated);
-    if (profile === 'private' && (changes > 0 || [...guessed].some((account) => !paid.has(account))))
+    if (
+      profile === 'private' &&
+      (changes > 0 || exposures > 0 || [...guessed].some((account) => !paid.has(account)))
+    )
       process.exitCode = 1;
-    printRow([attacker, `\`${profile}\``, ...cells, changes, evaluated.size || '']);
+    printRow([attacker, `\`${profile}\``, ...cells, changes, exposures, evaluated.size || '']);
     if (note) notes.push(`Under ${profile}, ${attacker}: ${note}.`);
   }
 console.log(`\n${notes.join('\n')}\nBudget ${LIMITS.budget} in each epoch, allowance ${LIMITS.allowance}.`);

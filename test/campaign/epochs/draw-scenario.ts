@@ -54,7 +54,7 @@ const LEADING: ReadonlySet<string> = new Set([
 /** Strategies that act only where proofs are required, and are drawn only there. */
 const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
 /** Strategies that act only where totals go through the leader, and are drawn only there. */
-const ON_OPENINGS = [
+export const ON_OPENINGS = [
   'bad-opening',
   'overlong-opening',
   'cancelling-openings',

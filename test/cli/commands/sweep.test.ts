@@ -42,7 +42,7 @@ describe('concordat sweep', () => {
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);
     expect(stdout).toContain(table!.code);
-    for (const range of ['20 and 25', '40 and 50', '300 and 400'])
+    for (const range of ['15 and 20', '25 and 40', '200 and 300'])
       expect(stdout).toContain(`between ${range} records`);
   });
 

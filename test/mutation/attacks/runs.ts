@@ -18,8 +18,8 @@ import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { signDraft } from '../../protocol/fixtures/drafting.js';
 import {
-  consortium,
   DELTA,
+  dealingConsortium,
   type Fixture,
   Net,
   type NetOptions,
@@ -128,7 +128,7 @@ const losing = (isLost: (packet: Packet, now: number) => boolean): NetOptions =>
 const isCommitVote = (message: Message): boolean => message.type === 'vote' && message.phase === 'commit';
 
 export async function runAttacks(): Promise<Attacks> {
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const { manifest, suite } = fixture;
   const leader = new Net(fixture).leader(0);
   const [first, second, third] = others(fixture, leader) as [number, number, number];
@@ -167,7 +167,7 @@ export async function runAttacks(): Promise<Attacks> {
   };
 
   const partitions = await Promise.all(
-    partition(manifest.schema, 2, ['100']).map((schema) => consortium(1, 0, { schema })),
+    partition(manifest.schema, 2, ['100']).map((schema) => dealingConsortium(1, 0, { schema })),
   );
   /** Seals each of two partitions in its run, and returns the code with which the verifier refuses them. */
   const refusalOfRuns = (...runs: number[]) => {

@@ -1,7 +1,5 @@
 // @ts-check
 
-import { SECRET_SHARING } from './privacy.mjs';
-
 /**
  * Faults in drafts, their conflict tables and the classification of keys.
  *
@@ -102,7 +100,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { ...SECRET_SHARING, strategies: ['false-abridgement'], leads: true },
+    settings: { statistics: 'on', provenRows: 1, strategies: ['false-abridgement'], leads: true },
     alarm: /^inclusion/,
   },
   {
@@ -117,7 +115,7 @@ export const drafts = [
       },
     ],
     campaign: 'epochs',
-    settings: { ...SECRET_SHARING, strategies: ['false-abridgement'], leads: true },
+    settings: { statistics: 'on', provenRows: 1, strategies: ['false-abridgement'], leads: true },
     alarm: /^termination/,
   },
 ];

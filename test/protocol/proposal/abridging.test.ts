@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import { matchesHeader } from '../../../src/protocol/draft/draft.js';
-import { consortium, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
+import { dealingConsortium, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
 
 it('a bank that is sent a false part of a table takes the draft from another bank, and attests it in the same slot', async () => {
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const [leader, victim] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
   const lie = (packet: Packet): Packet[] => {
     const { message, to } = packet;
@@ -27,7 +27,7 @@ it('a bank that is sent a false part of a table takes the draft from another ban
 });
 
 it('signers of a result complete the very seal that others are sent, and none from a false aggregate', async () => {
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const calm = new Net(fixture).start().run();
   const { seal } = calm.packets('seal')[0]!.message;
   expect(calm.packets('compact-seal').map(({ to }) => calm.output(to, 'sealed')[0]!.seal)).toEqual([

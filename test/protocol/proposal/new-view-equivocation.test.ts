@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { newViewStatement, seedVrfInput } from '../../../src/protocol/draft/new-view.js';
-import { consortium, Net, others } from '../fixtures/network.js';
+import { dealingConsortium, Net, others } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 
 it('a leader that sends two different new-view messages is proven faulty once a bank sees both', async () => {
-  const fixture = await consortium(4, 1);
+  const fixture = await dealingConsortium(4, 1);
   const leader = new Net(fixture).leader(0);
   const [victim] = others(fixture, leader);
   const net = new Net(fixture, {

@@ -33,6 +33,7 @@ export function simulation(
   onSend: (from: number, to: number, bytes: Uint8Array) => void = () => {},
 ) {
   return new SimulatedConsortium({
+    sharesStatistics: true,
     schema: PAYMENTS,
     banks: DATASETS.datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: 1,

@@ -73,7 +73,7 @@ describe('what any f banks can read', () => {
   });
 
   it('of ten honest banks is what the rules let out', () => {
-    const transcript = transcriptOf(datasetsFor(10));
+    const transcript = transcriptOf(datasetsFor(10), totalsBy('sharing'));
     const sixth = subsets([...Array(10).keys()], 3).filter((_, i) => i % 6 === 0);
     expect(sixth).toHaveLength(20);
     expect(leaksOf(transcript, sixth)).toEqual([]);

@@ -19,7 +19,7 @@ import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type GeneratedPlanOptions, simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
-import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
+import { drawScenario, ON_OPENINGS } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
@@ -53,6 +53,7 @@ describe('OPRF outputs ahead of an epoch', () => {
         oprf,
         network,
         parameters: { statistics: 'on' },
+        sharesStatistics: true,
       });
       const records = [record, simulation.runEpoch(datasets(2n))];
       expect(simulation.checker.violations).toEqual([]);
@@ -325,7 +326,8 @@ describe('attacks on the OPRF', () => {
   it('are drawn by the campaign under private, beside all others', () => {
     const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(({ oprf }) => oprf);
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
-    expect(new Set(strategies)).toEqual(new Set(Object.keys(adversaries)));
+    const applicable = Object.keys(adversaries).filter((name) => !ON_OPENINGS.includes(name));
+    expect(new Set(strategies)).toEqual(new Set(applicable));
   });
 });
 

@@ -291,7 +291,7 @@ describe('slots', () => {
     for (let index = 0; index < count; index++) {
       const message = {
         type: 'draft',
-        draft: { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] },
+        draft: { header: { epoch: 0, slot: { view: 0, index } }, commitments: [], openingSum: [] },
         inclusionRequests: [],
       };
       checker.onMessage(from, 1, message as unknown as Message);
@@ -310,7 +310,7 @@ describe('slots', () => {
   it('follow one another under an honest leader', () => {
     const apart = (from: number) => (checker: InvariantChecker) => {
       for (const index of [0, 2]) {
-        const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
+        const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [], openingSum: [] };
         checker.onMessage(from, 1, { type: 'draft', draft, inclusionRequests: [] } as unknown as Message);
       }
     };
@@ -352,32 +352,27 @@ describe('statistics', () => {
     return [2, 3].flatMap((f) => [2n, sum(numbers(f)), sum(numbers(f).map((x) => x * x))]);
   };
   const opened =
-    (banks: readonly number[], totals: readonly bigint[], each: readonly (readonly bigint[])[] | null) =>
+    (banks: readonly number[], totals: readonly bigint[]) =>
     (right: ReconcileRequest): ReconcileRequest => ({
       ...right,
-      statistics: { banks: banks.map((bank) => right.banks[bank]!), totals, each },
+      statistics: { banks: banks.map((bank) => right.banks[bank]!), totals },
     });
   const total = (banks: readonly number[]) =>
     figures(0).map((_, f) => banks.reduce((sum, bank) => sum + figures(bank)[f]!, 0n));
 
   it('ring no alarm when they are those of the datasets', () => {
-    expect(judge({ request: opened([0, 1, 2], total([0, 1, 2]), null) })).toEqual([]);
-    expect(judge({ request: opened([0, 1], total([0, 1]), [figures(0), figures(1)]) })).toEqual([]);
+    expect(judge({ request: opened([0, 1, 2], total([0, 1, 2])) })).toEqual([]);
+    expect(judge({ request: opened([0, 1], total([0, 1])) })).toEqual([]);
   });
 
   it('are false when totals of honest banks are not their sums', () => {
     const wrong = total([0, 1, 2]).with(1, 7n);
-    expect(judge({ request: opened([0, 1, 2], wrong, null) })).toContain(
+    expect(judge({ request: opened([0, 1, 2], wrong) })).toContain(
       'result: epoch 0: north was given false totals of honest banks',
     );
   });
 
-  it('are false when an honest bank has others', () => {
-    const request = opened([0, 1], total([0, 1]), [figures(0), figures(2)]);
-    expect(judge({ request })).toContain('result: epoch 0: north was given false statistics of east');
-  });
-
   it('may be anything of a Byzantine bank', () => {
-    expect(judge({ request: opened([0, 3], [1n, 2n, 3n, 4n, 5n, 6n], null) })).toEqual([]);
+    expect(judge({ request: opened([0, 3], [1n, 2n, 3n, 4n, 5n, 6n]) })).toEqual([]);
   });
 });
