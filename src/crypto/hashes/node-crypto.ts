@@ -4,6 +4,7 @@ export type NodeKey = object;
 /** The part of `node:crypto` that is used. */
 export interface NodeCrypto {
   hash(algorithm: 'sha256', message: Uint8Array, output: 'latin1'): string;
+  hash(algorithm: 'sha512', message: Uint8Array, output: 'buffer'): Uint8Array;
   createHmac(algorithm: 'sha256', key: Uint8Array): { update(message: Uint8Array): { digest(): Uint8Array } };
   getCiphers?(): string[];
   getFips?(): number;

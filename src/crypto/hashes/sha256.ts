@@ -42,7 +42,7 @@ let nativeModule: NodeCrypto | null | undefined;
  * Returns `node:crypto`, which is loaded at the first hash to keep imports fast. Returns null also in runtimes that imitate it
  * without its one-shot `hash`.
  */
-function nativeCrypto(): NodeCrypto | null {
+export function nativeCrypto(): NodeCrypto | null {
   if (nativeModule === undefined) {
     const host = nodeCrypto();
     nativeModule = typeof host?.hash === 'function' ? host : null;

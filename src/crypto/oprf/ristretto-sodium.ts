@@ -26,8 +26,8 @@ export interface SodiumModule {
   crypto_scalarmult_ristretto255_base(scalar: Uint8Array): Uint8Array;
 }
 
-/** A public coefficient up to this magnitude is applied by repeated addition, which is faster than one multiplication. */
-const MAX_REPEATED = 4n;
+/** A public coefficient below this magnitude, a power of two, is applied by additions. One multiplication costs about four. */
+const SMALL = 32n;
 
 const identity = (): Uint8Array => new Uint8Array(ELEMENT_LENGTH);
 
@@ -87,16 +87,27 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const multiply = (scalar: bigint, element: Uint8Array) => times(encodeScalar(scalar), element);
 
   /**
-   * Returns total + scalar·element for a public scalar. Small scalars use repeated addition, because the
-   * Lagrange coefficients of a few holders are mostly small integers.
+   * Returns Σ scalars[i]·elements[i] for public scalars. The Lagrange coefficients of a few holders are mostly small
+   * integers, so all small terms share one pass of doubling and adding (Straus's method).
    */
-  function addTerm(total: Uint8Array, scalar: bigint, element: Uint8Array): Uint8Array {
-    const isNegative = scalar > ORDER / 2n;
-    const magnitude = isNegative ? ORDER - scalar : scalar;
-    if (magnitude === 0n || magnitude > MAX_REPEATED) return add(total, multiply(scalar, element));
-    let sum = total;
-    for (let i = 0n; i < magnitude; i++) sum = isNegative ? subtract(sum, element) : add(sum, element);
-    return sum;
+  function sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array {
+    expectTerms(scalars, elements);
+    const empty = identity();
+    let total = empty;
+    for (let bit = SMALL / 2n; bit > 0n; bit /= 2n) {
+      if (total !== empty) total = add(total, total);
+      for (const [i, scalar] of scalars.entries())
+        if (scalar < SMALL && scalar & bit) total = total === empty ? elements[i]! : add(total, elements[i]!);
+      for (const [i, scalar] of scalars.entries())
+        if (ORDER - scalar < SMALL && (ORDER - scalar) & bit) total = subtract(total, elements[i]!);
+    }
+    for (const [i, scalar] of scalars.entries()) {
+      // A multiplication by zero still validates its element.
+      const isAdded = scalar > 0n && (scalar < SMALL || ORDER - scalar < SMALL);
+      if (!isAdded) total = add(total, multiply(scalar, elements[i]!));
+    }
+    // A lone element has been neither validated nor copied yet.
+    return elements.length === 1 ? add(empty, total) : total;
   }
 
   return {
@@ -106,10 +117,7 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
     multiply,
     multiplyBase: (scalar) => multiply(scalar, GENERATOR),
     add,
-    sum(scalars, elements) {
-      expectTerms(scalars, elements);
-      return scalars.reduce((total, scalar, i) => addTerm(total, scalar, elements[i]!), identity());
-    },
+    sum,
     weightedSum(weights, elements) {
       expectWeights(weights, elements);
       return weights.reduce((total, weight, i) => {

@@ -1,7 +1,7 @@
 import { expand_message_xmd } from '@noble/curves/abstract/hash-to-curve.js';
-import { sha512 } from '@noble/hashes/sha2.js';
 import { expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, expectBytes, joinBytes, utf8 } from '../encoding/bytes.js';
+import { sha512 } from '../hashes/sha512.js';
 import {
   ELEMENT_LENGTH,
   expectScalar,

@@ -101,6 +101,20 @@ describe('the backends of ristretto255', () => {
     }
   });
 
+  it('sum small coefficients of both signs beside large ones, and validate every element', () => {
+    const elements = [1, 2, 3].map((i) => sodium.multiplyBase(scalar(i)));
+    for (let k = -34n; k <= 34n; k++)
+      for (const other of [0n, 1n, ORDER - 6n, ORDER / 3n]) {
+        const scalars = [(ORDER + k) % ORDER, other, 1n];
+        const total = scalars.reduce((sum, each, i) => (sum + each * scalar(i + 1)) % ORDER, 0n);
+        expect(sodium.sum(scalars, elements)).toEqual(sodium.multiplyBase(total));
+        for (const i of elements.keys())
+          expect(() => sodium.sum(scalars, elements.with(i, new Uint8Array(32).fill(1)))).toThrow(
+            expect.objectContaining({ code: 'OPRF_BAD_ELEMENT' }),
+          );
+      }
+  });
+
   it('weigh as they sum', () => {
     for (const length of [0, 1, 3, 32, 33, 70]) {
       const elements = Array.from({ length }, (_, i) => sodium.multiplyBase(scalar(i)));
