@@ -88,6 +88,11 @@ describe('a sweep over epochs', () => {
     }
   });
 
+  it('does not call a lead paid for that the later epochs use up', () => {
+    const ahead = sweepResult(SETTINGS, run.slice(0, 2));
+    expect(sweepPage(ahead, '')).toContain('ahead of a broadcast of changed rows, but its lead is shrinking');
+  });
+
   it('plots cumulative bytes', () => {
     expect(sweepPage(result, '')).toContain('[250,300,350,390]');
   });

@@ -115,13 +115,17 @@ export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFin
 
 /** Says when a run of several epochs has paid for itself, and whether a broadcast of changed rows wins its later epochs. */
 export function epochFindings(run: readonly SweepRow[]): string[] {
-  const sentences = breakEvenEpochsOf(run).map(({ baseline, epoch }) =>
-    epoch === null
-      ? `After ${counted(run.length, 'epoch')}, Concordat has not paid for itself against ${BASELINE_NAMES[baseline]}.`
-      : `From epoch ${grouped(epoch)}, Concordat has paid for itself against ${BASELINE_NAMES[baseline]}.`,
-  );
-  if (sentences.length === 0) return [];
   const later = run.slice(1);
+  const sentences = breakEvenEpochsOf(run).map(({ baseline, epoch }) => {
+    const after = `After ${counted(run.length, 'epoch')}`;
+    const name = BASELINE_NAMES[baseline];
+    if (epoch === null) return `${after}, Concordat has not paid for itself against ${name}.`;
+    // A lead that the later epochs use up would be gone in a longer run.
+    const laterSaving = later.reduce((sum, row) => sum + row[baseline]! - row.bytes, 0);
+    if (laterSaving < 0) return `${after}, Concordat is still ahead of ${name}, but its lead is shrinking.`;
+    return `From epoch ${grouped(epoch)}, Concordat has paid for itself against ${name}.`;
+  });
+  if (sentences.length === 0) return [];
   const losses = later.filter((row) => row.naiveChangesBytes < row.bytes).length;
   const mean = (key: 'bytes' | 'naiveChangesBytes'): string =>
     byteSize(Math.round(later.reduce((sum, row) => sum + row[key], 0) / later.length));
