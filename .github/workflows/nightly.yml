@@ -47,6 +47,7 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm run fuzz -- --seed "$GITHUB_RUN_NUMBER"
+      - run: npm run fuzz -- --seed "$GITHUB_RUN_NUMBER" --route sharing
 
   mutation:
     name: Mutation tests

@@ -1,23 +1,18 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';
-import { type Corpus, makeCorpus } from './hostile.js';
+import { makeCorpus, ROUTES } from './hostile.js';
 import type { Target } from './target.js';
 
-let corpus: Corpus;
-let suite: Suite;
-let targets: readonly Target[];
-beforeAll(async () => {
-  suite = defaultSuite(await loadBls(), await loadRistretto());
-  corpus = await makeCorpus();
-  targets = fuzzTargets(corpus, suite);
-});
+const suite = defaultSuite(await loadBls(), await loadRistretto());
+const corpora = await Promise.all(ROUTES.map(async (route) => [route, await makeCorpus(route)] as const));
 
-describe('a reader of what others made', () => {
+describe.each(corpora)('a reader of what others made, with totals by %s', (_, corpus) => {
+  const targets = fuzzTargets(corpus, suite);
+
   it('takes every sample as it is', () => {
     for (const target of targets) {
       expect(target.samples.length, target.name).toBeGreaterThan(0);
@@ -49,7 +44,7 @@ describe('a reader of what others made', () => {
   });
 });
 
-describe('a bank', () => {
+describe.each(corpora)('a bank, with totals by %s', (_, corpus) => {
   it('throws nothing at messages that make no sense, signed again or not, at any moment', () => {
     const fuzzer = new BankFuzzer(corpus, suite, 1);
     for (let life = 0; life < 12; life++) fuzzer.live(life, 80);

@@ -25,6 +25,7 @@ import {
   releaseRequestStatement,
 } from '../../../src/protocol/wire/statements.js';
 import {
+  consortium,
   dealingConsortium,
   type Fixture,
   Net,
@@ -56,9 +57,13 @@ export interface Corpus {
   readonly log: readonly Uint8Array[];
 }
 
+/** The routes of totals. Each has its own corpus, because their manifests accept different messages. */
+export const ROUTES = ['leader', 'sharing'] as const;
+
 /** Runs the epochs. @throws when one of them did not bring up what it is run for */
-export async function makeCorpus(): Promise<Corpus> {
-  const fixture = await dealingConsortium(4, 1, { initialSymbols: 8 });
+export async function makeCorpus(route: (typeof ROUTES)[number]): Promise<Corpus> {
+  const create = route === 'leader' ? consortium : dealingConsortium;
+  const fixture = await create(4, 1, { initialSymbols: 8 });
   const lives: Life[] = [];
   const nets = EPOCHS.map((epoch) => {
     const inputs: Input[][] = [[], [], [], []];

@@ -1,7 +1,7 @@
 // Fuzzes the decoders of messages and documents, and banks in the middle of an epoch. An input may be refused
 // with a typed error, but must not cause any other exception, take a second, or leak memory.
 //
-//   npm run fuzz -- [--decoders N] [--steps N] [--seed N]
+//   npm run fuzz -- [--decoders N] [--steps N] [--seed N] [--route leader|sharing]
 //   npm run fuzz -- --target NAME --hex HEX      gives one input to one decoder
 //   npm run fuzz -- --seed N --life N            repeats the run of one bank
 //
@@ -15,7 +15,7 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { memoryAfterGc } from '../../../tools/measurements/memory.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';
-import { makeCorpus } from './hostile.js';
+import { makeCorpus, ROUTES } from './hostile.js';
 
 /** The number of hostile messages that a bank receives in one life, that is, one run from a fresh state. */
 const MESSAGES_PER_LIFE = 200;
@@ -30,12 +30,21 @@ function exitWithUsage(reason: string): never {
   console.error(`fuzz: ${reason}`);
   console.error('usage: npm run fuzz -- [--decoders N] [--steps N] [--seed N] [--life N]');
   console.error('       npm run fuzz -- --target NAME --hex HEX');
+  console.error('Both take --route leader or --route sharing, the route of totals.');
   process.exit(2);
 }
 
 function readOptions() {
   const text = { type: 'string' } as const;
-  const options = { decoders: text, steps: text, seed: text, life: text, target: text, hex: text };
+  const options = {
+    decoders: text,
+    steps: text,
+    seed: text,
+    life: text,
+    target: text,
+    hex: text,
+    route: text,
+  };
   try {
     return parseArgs({ options }).values;
   } catch (error) {
@@ -59,7 +68,8 @@ const mib = (bytes: number): string => `${(bytes / (1 << 20)).toFixed(1)} MiB`;
 const options = readOptions();
 const seed = wholeNumber(options.seed ?? '1');
 const suite = defaultSuite(await loadBls(), await loadRistretto());
-const corpus = await makeCorpus();
+const route = ROUTES.find((each) => each === (options.route ?? 'leader'));
+const corpus = await makeCorpus(route ?? exitWithUsage(`the routes are ${ROUTES.join(' and ')}`));
 const targets = fuzzTargets(corpus, suite);
 const failures: string[] = [];
 
@@ -120,5 +130,5 @@ if (options.target !== undefined) {
   fuzzDecoders(wholeNumber(options.decoders ?? '200000'));
   fuzzBanks(wholeNumber(options.steps ?? '5000'));
 }
-for (const failure of failures) console.log(`FAILED ${failure}`);
+for (const failure of failures) console.log(`FAILED with --route ${route}: ${failure}`);
 process.exitCode = failures.length > 0 ? 1 : 0;
