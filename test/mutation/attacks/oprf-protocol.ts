@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Attacks } from './attack.js';
+import { searchChoices } from './oprf-choice.js';
 import { attacksOnClients } from './oprf-clients.js';
 import type { Check, NetworkAttack, NetworkTerms } from './oprf-network.js';
 import { OprfNetwork } from './oprf-network.js';
@@ -38,9 +39,10 @@ export function oprfProtocolAttacks(): Attacks {
       return violations;
     };
   return Object.fromEntries(
-    Object.entries({ ...attacksOnServers, ...attacksOnClients }).map(([name, attack]) => [
-      name,
-      runner(attack),
-    ]),
+    Object.entries({
+      ...attacksOnServers,
+      ...attacksOnClients,
+      'no behaviour of servers defeats the choice among them': searchChoices,
+    }).map(([name, attack]) => [name, runner(attack)]),
   );
 }

@@ -237,6 +237,17 @@ export const oprfClient = [
     alarm: /^three/,
   },
   {
+    name: 'oprf-client-few-asked-after-timeout',
+    fault: 'replaces only the silent servers after a timeout',
+    guarantee: 'a batch costs at most one timeout',
+    edits: [
+      { file: 'protocol/oprf/client.ts', find: 'pending.isOverdue || candidates', replace: 'candidates' },
+    ],
+    campaign: 'oprf-protocol',
+    attack: 'no behaviour',
+    alarm: /^one timeout/,
+  },
+  {
     name: 'oprf-client-self-skipped',
     fault: 'does not ask its own server',
     guarantee: 'a client asks 2f + 1 responsive servers',
