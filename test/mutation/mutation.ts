@@ -68,6 +68,7 @@ export interface ScriptedCampaign {
     | 'inheritance'
     | 'log'
     | 'nodes'
+    | 'openings'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'

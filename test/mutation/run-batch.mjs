@@ -18,6 +18,7 @@ const SCRIPTED = {
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
   inheritance: ['attacks/inheritance.ts', 'inheritanceAttacks'],
+  openings: ['attacks/openings.ts', 'openingAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],

@@ -104,6 +104,8 @@ export class Proposer {
   readonly #newView: VerifiedNewView;
   readonly #collector: SketchCollector;
   readonly #builder: DraftBuilder;
+  /** The banks whose opening has been checked. That costs a multiplication for each value, so each gets one attempt. */
+  readonly #openingsChecked = new Set<number>();
   #slot: Slot;
   /** The number of times that the collection timer has fired. */
   #waits = 0;
@@ -162,6 +164,8 @@ export class Proposer {
     // reproposal.
     if (this.justification?.certificate) return true;
     if (this.#lastDraft || this.#collector.commitment(from)) return true;
+    if (this.#openingsChecked.has(from)) return true;
+    this.#openingsChecked.add(from);
     if (!isValidOpening(manifest, commitment, opening)) return false;
     this.#builder.setOpening(from, opening);
     this.#progress(from, this.#collector.add(from, commitment, sketch));

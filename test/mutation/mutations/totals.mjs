@@ -194,4 +194,58 @@ export const totals = [
     settings: { ...THROUGH_LEADER, provenRows: 64 },
     alarm: /^confidentiality: .*in clear/,
   },
+  {
+    name: 'opening-decoded-unreduced',
+    fault: 'decodes a scalar that is not below the group order',
+    guarantee: 'integrity: an opening has one encoding',
+    edits: [
+      {
+        file: 'crypto/groups/scalar-codec.ts',
+        find: "encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset })",
+        replace: '',
+      },
+    ],
+    campaign: 'openings',
+    attack: 'an unreduced scalar is',
+    alarm: /^integrity: .*decodes/,
+  },
+  {
+    name: 'opening-reduced',
+    fault: 'reduces the values of an opening instead of refusing them',
+    guarantee: 'integrity: an opening has one encoding',
+    edits: [
+      {
+        file: 'crypto/sharing/pedersen.ts',
+        find: 'if (![...values, blinding].every(isScalar)) return false;',
+        replace: 'values = values.map((value) => value % ORDER);',
+      },
+    ],
+    campaign: 'openings',
+    attack: 'an unreduced scalar reaches',
+    alarm: /^integrity: .*opens/,
+  },
+  {
+    name: 'summand-outside-subgroup',
+    fault: 'adds commitments that are outside the subgroup',
+    guarantee: 'integrity: every commitment of a draft has an opening',
+    edits: [
+      {
+        file: 'crypto/sharing/pedersen.ts',
+        find: 'sum.add(decodePoint(commitment))',
+        replace: 'sum.add(ZERO.constructor.fromBytes(commitment))',
+      },
+    ],
+    campaign: 'openings',
+    attack: 'two commitments',
+    alarm: /^integrity: .*subgroup/,
+  },
+  {
+    name: 'openings-checked-without-limit',
+    fault: 'as leader, checks every opening that a bank sends',
+    guarantee: 'bounded work for a Byzantine bank',
+    edits: [{ file: 'protocol/proposal/proposer.ts', find: 'this.#openingsChecked.add(from);', replace: '' }],
+    campaign: 'openings',
+    attack: 'a bank sends',
+    alarm: /^bounds: .*10 openings/,
+  },
 ];
