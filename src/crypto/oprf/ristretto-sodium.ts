@@ -27,7 +27,13 @@ export interface SodiumModule {
 }
 
 /** A public coefficient below this magnitude, a power of two, is applied by additions. One multiplication costs about four. */
-const SMALL = 32n;
+const SMALL = 32;
+
+/** Returns a scalar as a signed number if its magnitude is below {@link SMALL}, and otherwise 0. */
+function smallValueOf(scalar: bigint): number {
+  if (scalar < SMALL) return Number(scalar);
+  return ORDER - scalar < SMALL ? Number(scalar - ORDER) : 0;
+}
 
 const identity = (): Uint8Array => new Uint8Array(ELEMENT_LENGTH);
 
@@ -94,18 +100,19 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
     expectTerms(scalars, elements);
     const empty = identity();
     let total = empty;
-    for (let bit = SMALL / 2n; bit > 0n; bit /= 2n) {
-      if (total !== empty) total = add(total, total);
-      for (const [i, scalar] of scalars.entries())
-        if (scalar < SMALL && scalar & bit) total = total === empty ? elements[i]! : add(total, elements[i]!);
-      for (const [i, scalar] of scalars.entries())
-        if (ORDER - scalar < SMALL && (ORDER - scalar) & bit) total = subtract(total, elements[i]!);
+    const accumulate = (element: Uint8Array): void => {
+      total = total === empty ? element : add(total, element);
+    };
+    const values = scalars.map(smallValueOf);
+    for (let bit = SMALL / 2; bit > 0; bit >>= 1) {
+      accumulate(total);
+      for (const [i, value] of values.entries()) if (value > 0 && value & bit) accumulate(elements[i]!);
+      for (const [i, value] of values.entries())
+        if (value < 0 && -value & bit) total = subtract(total, elements[i]!);
     }
-    for (const [i, scalar] of scalars.entries()) {
-      // A multiplication by zero still validates its element.
-      const isAdded = scalar > 0n && (scalar < SMALL || ORDER - scalar < SMALL);
-      if (!isAdded) total = add(total, multiply(scalar, elements[i]!));
-    }
+    // This includes the scalar 0, because the multiplication validates its element.
+    for (const [i, value] of values.entries())
+      if (value === 0) accumulate(multiply(scalars[i]!, elements[i]!));
     // A lone element has been neither validated nor copied yet.
     return elements.length === 1 ? add(empty, total) : total;
   }
