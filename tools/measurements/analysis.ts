@@ -48,7 +48,7 @@ function against(measured: number, formula: number): string {
 
 const inDelta = (ms: number): number => Number((ms / DELTA).toFixed(2));
 
-table('Messages', ['n', 'f', 'without statistics', 'formula', 'with statistics', 'formula']);
+table('Messages', ['n', 'f', 'without statistics', 'formula', 'with secret-shared statistics', 'formula']);
 for (const n of upTo(SIZES)) {
   const count = sum((await measure({ banks: n, dealt: false })).messages);
   const cells = [n, maxFaults(n), against(count, linearMessages(n)), linearMessages(n)];
@@ -129,7 +129,7 @@ for (const n of upTo([4, 10]))
 for (const dealt of [false, true]) {
   const measured: (Measured & { n: number })[] = [];
   for (const n of upTo(DETAILED_SIZES)) measured.push({ n, ...(await measure({ banks: n, dealt })) });
-  const state = dealt ? 'with statistics' : 'without statistics';
+  const state = dealt ? 'with secret-shared statistics' : 'without statistics';
   const sizes = measured.map(({ n }) => `n = ${n}`);
   table(`Number × bytes of each message, ${state}`, ['message', ...sizes]);
   for (const type of measured[0]!.bytes.keys())
