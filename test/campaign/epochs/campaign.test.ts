@@ -186,8 +186,7 @@ describe('whole epochs with real cryptography', () => {
       records: 1,
       divergence: 0,
       statistics: 'on',
-      // With proofs, every bank deals.
-      provenRows: 1024,
+      sharesStatistics: true,
       latencyMs: 50,
       reorder: 0.5,
       partitions: [{ fromMs: 2325, untilMs: 3216, groups: [[0], [2, 3], [1]] }],

@@ -204,6 +204,7 @@ export class EpochCampaign {
       ...(chain && { chain }),
       parameters: parametersOf(scenario),
       voteRoute: scenario.votes,
+      sharesStatistics: scenario.sharesStatistics,
       initialSymbols: scenario.initialSymbols,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
       oprf: scenario.oprf,

@@ -58,6 +58,8 @@ export interface Scenario {
   readonly oprf?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
+  /** True secret-shares the statistics in any profile, so that every bank deals. It is never drawn. */
+  readonly sharesStatistics?: boolean;
   /** The schema's absence rule; `vote` by default. */
   readonly absence?: Schema['absence'];
   /** Honest banks that stay down for whole epochs. */
