@@ -8,8 +8,8 @@ import { counted } from '../report/text/numbers.js';
 import {
   compressOption,
   dryRunProofs,
-  oprfAllowanceOption,
-  oprfBudgetOption,
+  oprfMaxDailyGainOption,
+  oprfMinTableSizeOption,
   profileOption,
   proofsOption,
   rateLimitOption,
@@ -21,7 +21,13 @@ import {
 export interface DryRunFlags
   extends Pick<
     DryRunOptions,
-    'faults' | 'statistics' | 'proofs' | 'profile' | 'oprfBudget' | 'oprfAllowance' | 'disclosureRateLimit'
+    | 'faults'
+    | 'statistics'
+    | 'proofs'
+    | 'profile'
+    | 'oprfMaxDailyGain'
+    | 'oprfMinTableSize'
+    | 'disclosureRateLimit'
   > {
   readonly compress?: boolean;
 }
@@ -37,8 +43,8 @@ export function addDryRunOptions(command: Command): Command {
     .addOption(statisticsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
-    .addOption(oprfBudgetOption())
-    .addOption(oprfAllowanceOption())
+    .addOption(oprfMaxDailyGainOption())
+    .addOption(oprfMinTableSizeOption())
     .addOption(rateLimitOption())
     .addOption(compressOption());
 }
@@ -48,8 +54,16 @@ export async function dryRunOptionsOf(
   flags: DryRunFlags,
   onProgress: (text: string) => void,
 ): Promise<DryRunOptions> {
-  const { faults, statistics, profile, oprfBudget, oprfAllowance, disclosureRateLimit } = flags;
-  const options = { faults, statistics, profile, oprfBudget, oprfAllowance, disclosureRateLimit, onProgress };
+  const { faults, statistics, profile, oprfMaxDailyGain, oprfMinTableSize, disclosureRateLimit } = flags;
+  const options = {
+    faults,
+    statistics,
+    profile,
+    oprfMaxDailyGain,
+    oprfMinTableSize,
+    disclosureRateLimit,
+    onProgress,
+  };
   return {
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
     ...(await dryRunProofs(flags.proofs, onProgress)),

@@ -97,10 +97,10 @@ Writes this bank's public files into the exchange folder and waits there for the
 other banks' files, in three rounds. You can stop it and run it again. Before
 you start the node, compare the id that it prints with every other bank.
 
-The default profile is private, which needs "records", the number of records of
-the largest bank. Otherwise write "profile": "shared" in consortium.json. That
-file takes every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget",
-and so on. A schema with "matching" needs no profile and no "records".
+The default profile is private. Otherwise write "profile": "shared" in
+consortium.json. That file takes every setting of \`concordat manifest\`:
+--max-differences is "maxDifferences", and so on. A schema with "matching" needs
+no profile.
 
 With "partitions", a fourth round makes the manifests of all partitions, and
 each gets a node's folder. In --data, {partition} stands for its index.
@@ -224,6 +224,7 @@ export const consortiumSchema = strictSection({
       : v.record(v.string(), address, 'must be an object of addresses by bank, or a list of names'),
   ),
   ...settingMembers,
+  records: v.optional(v.unknown()),
   partitions: v.optional(
     v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
   ),
@@ -265,6 +266,8 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
   const folder = new NewNodeFolder(flags, exchange, count);
 
+  if (terms.records !== undefined)
+    warn(`${file}: "records" is ignored, because the OPRF budget follows the table`);
   // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids });
   const suite = defaultSuite(await loadBls());

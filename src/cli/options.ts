@@ -1,6 +1,7 @@
 // Parsers for option values, the options that several commands share, and the quoting of command lines for
 // reports.
 import { InvalidArgumentError, Option } from 'commander';
+import { MAX_TABLE_SIZE } from '../consortium/manifest/oprf-terms.js';
 import { PROFILES, STATISTICS_MODES } from '../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../consortium/manifest/proof-terms.js';
 import { PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
@@ -181,19 +182,19 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
     `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
   ).argParser(oneOf(PROFILES));
 
-/** `--oprf-budget`, for dry runs and simulations. */
-export const oprfBudgetOption = (): Option =>
+/** The option for the manifest's `maxDailyGain`. */
+export const oprfMaxDailyGainOption = (): Option =>
   new Option(
-    '--oprf-budget <n>',
-    'OPRF evaluations that each bank grants each bank in a period; a record takes two (default: enough for the changes, at least 16)',
+    '--oprf-max-daily-gain <n>',
+    'most OPRF evaluations that a bank’s budget gains in a day; a busier day stops epochs (default: no ceiling)',
   ).argParser(wholeNumber(1, 2 ** 32 - 1));
 
-/** `--oprf-allowance`, for dry runs and simulations. */
-export const oprfAllowanceOption = (): Option =>
+/** The option for the manifest's `minTableSize`. */
+export const oprfMinTableSizeOption = (): Option =>
   new Option(
-    '--oprf-allowance <n>',
-    'further OPRF evaluations, granted once (default: enough for the largest dataset)',
-  ).argParser(wholeNumber(0, 2 ** 32 - 1));
+    '--oprf-min-table-size <n>',
+    'least number of records that the OPRF budget assumes, for banks of very unequal size (default: 0)',
+  ).argParser(wholeNumber(0, MAX_TABLE_SIZE));
 
 /** The option for the manifest parameter `disclosureRateLimit`. */
 export const rateLimitOption = (): Option =>

@@ -5,17 +5,25 @@
 import { Option } from 'commander';
 import * as v from 'valibot';
 import { integerIn } from '../consortium/manifest/document-shapes.js';
-import { DEFAULT_BUDGET_PERIOD } from '../consortium/manifest/oprf-terms.js';
+import { DEFAULT_BUDGET_PERIOD, MAX_TABLE_SIZE } from '../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   MIN_DIFFERENCES,
   PROFILES,
   STATISTICS_MODES,
 } from '../consortium/manifest/parameters.js';
-import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../consortium/manifest/profile.js';
+import { DEFAULT_PROFILE } from '../consortium/manifest/profile.js';
 import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
 import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
-import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
+import {
+  oprfMaxDailyGainOption,
+  oprfMinTableSizeOption,
+  profileOption,
+  proofsOption,
+  rateLimitOption,
+  statisticsOption,
+  wholeNumber,
+} from './options.js';
 
 const MAX_U32 = 2 ** 32 - 1;
 
@@ -49,12 +57,6 @@ const choice = <const T extends readonly string[]>(option: () => Option, choices
 /** Every setting, by its name in consortium.json. The option has the same name, with hyphens. */
 export const SETTINGS = {
   profile: choice(() => profileOption(`${DEFAULT_PROFILE}, or as in --succeeds`), PROFILES),
-  records: number(
-    '--records <n>',
-    'number of records of the largest bank; the private profile derives its OPRF budget and allowance from it',
-    1,
-    MAX_STATED_RECORDS,
-  ),
   name: text('--name <name>', 'name of the consortium (default: the schema’s)'),
   faults: number('-f, --faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
   delta: number(
@@ -70,19 +72,11 @@ export const SETTINGS = {
     2 ** 18,
   ),
   disclosureRateLimit: { option: rateLimitOption, member: integerIn(0, MAX_U32) },
-  oprfBudget: number(
-    '--oprf-budget <n>',
-    'OPRF evaluations that each bank grants each bank in a period; a new record takes two (default: records / 20, at least 16)',
-    1,
-  ),
-  oprfAllowance: number(
-    '--oprf-allowance <n>',
-    'further evaluations, granted once for each OPRF key, to cover a whole dataset (default: 2.1 × records)',
-    0,
-  ),
+  oprfMinTableSize: { option: oprfMinTableSizeOption, member: integerIn(0, MAX_TABLE_SIZE) },
+  oprfMaxDailyGain: { option: oprfMaxDailyGainOption, member: integerIn(1, MAX_U32) },
   oprfPeriod: number(
     '--oprf-period <seconds>',
-    `time after which the OPRF budget is renewed (default: ${DEFAULT_BUDGET_PERIOD}, one day)`,
+    `length of the OPRF budget’s day (default: ${DEFAULT_BUDGET_PERIOD})`,
     1,
     MAX_PERIOD_SECONDS,
   ),

@@ -1,5 +1,4 @@
 import { loadSuite } from '../consortium/manifest/load-suite.js';
-import { oprfLimitsFor } from '../consortium/manifest/profile.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
@@ -23,8 +22,6 @@ export type TestConsortiumError =
   { readonly code: 'TEST_STALLED'; readonly problems: Readonly<Record<string, readonly string[]>> };
 
 const START_TIME = Date.UTC(2030, 0, 1);
-/** The size of the table for which the OPRF budget is made. */
-const BUDGETED_RECORDS = 100_000;
 /** The time after which the consortium gives up waiting for the banks, in Δ. */
 const PATIENCE = 300;
 /** The interval at which it looks at the banks meanwhile. */
@@ -133,7 +130,7 @@ async function clusterOptionsOf(
   loadSqlite();
   return {
     banks,
-    terms: { schema, parameters, oprf: profile === 'private' ? oprfLimitsFor(BUDGETED_RECORDS) : undefined },
+    terms: { schema, parameters, oprf: profile === 'private' ? {} : undefined },
     records: recordsOf(options),
     suite: memoisedSuite(await loadSuite({ profile })),
     random: new Random(seed),

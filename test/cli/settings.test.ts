@@ -92,12 +92,12 @@ async function init(banks = BANKS): Promise<string> {
 }
 
 describe('a consortium that takes the defaults', () => {
-  it('is private, opens no statistics, and has limits derived from its records', async () => {
-    const { stdout } = await manifest('--records', '1000', '--json', ...KEYS);
+  it('is private, opens no statistics, and needs no sizing', async () => {
+    const { stdout } = await manifest('--json', ...KEYS);
     expect(proposal()).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      oprf: { budget: 50, allowance: 2100 },
+      oprf: { minTableSize: 0, maxDailyGain: null },
     });
     expect(JSON.parse(stdout)).toMatchObject({ profile: 'private', privacy: privacyNotice(proposal()) });
   });
@@ -105,11 +105,12 @@ describe('a consortium that takes the defaults', () => {
   it('is the same through node init, which shows the notice first and may be stopped after it has signed', async () => {
     writeConsortium({ records: 1000 });
     const said = await init();
+    expect(said).toContain('"records" is ignored');
     const created = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      oprf: { budget: 50, allowance: 2100 },
+      oprf: { minTableSize: 0, maxDailyGain: null },
     });
     expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
 
@@ -125,23 +126,22 @@ describe('a consortium that takes the defaults', () => {
 
 describe('creation never falls back to shared', () => {
   it.each([
-    ['without a number of records', {}, BANKS, /needs "records".*"profile": "shared"/],
-    ['with three banks', { records: 9 }, ['a', 'b', 'c'], /protects nothing.*"profile": "shared"/],
-    ['with f = 0', { records: 9, faults: 0 }, BANKS, /protects nothing/],
+    ['with three banks', {}, ['a', 'b', 'c'], /protects nothing.*"profile": "shared"/],
+    ['with f = 0', { faults: 0 }, BANKS, /protects nothing/],
     ['with an unknown profile', { profile: 'open' }, BANKS, /profile.*must be one of shared, private/],
-    ['with no records', { records: 0 }, BANKS, /records.*must be a whole number from 1/],
+    [
+      'with a ceiling of 0',
+      { oprfMaxDailyGain: 0 },
+      BANKS,
+      /oprfMaxDailyGain.*must be a whole number from 1/,
+    ],
     [
       'with a budget under shared',
-      { profile: 'shared', oprfBudget: 9 },
+      { profile: 'shared', oprfMaxDailyGain: 9 },
       BANKS,
       /require "profile": "private"/,
     ],
-    [
-      'with proofs but no choice of totals',
-      { records: 9, proofs: 'required' },
-      BANKS,
-      /add "statistics": "on"/,
-    ],
+    ['with proofs but no choice of totals', { proofs: 'required' }, BANKS, /add "statistics": "on"/],
   ])('node init stops %s, before it makes keys', async (_, settings, banks, reason) => {
     writeConsortium(settings, banks);
     expect(refusal(await concordat(folder.path, ...initArguments('a')), 2)).toMatch(reason);
@@ -149,9 +149,7 @@ describe('creation never falls back to shared', () => {
   });
 
   it('manifest stops with three banks', async () =>
-    expect(refusal(await manifest('--records', '9', ...KEYS.slice(1)), 2)).toMatch(
-      /protects nothing.*--profile shared/,
-    ));
+    expect(refusal(await manifest(...KEYS.slice(1)), 2)).toMatch(/protects nothing.*--profile shared/));
 
   it('nor does a dry run', async () =>
     expect(
@@ -182,15 +180,14 @@ describe('every parameter of a manifest', () => {
   // None is a default. The types make the compiler ask for each member that a manifest gains.
   const settings = {
     profile: 'private',
-    records: 1000,
     name: 'Four',
     faults: 1,
     delta: 250,
     statistics: 'on',
     maxDifferences: 999,
     disclosureRateLimit: 7,
-    oprfBudget: 11,
-    oprfAllowance: 12,
+    oprfMaxDailyGain: 11,
+    oprfMinTableSize: 12,
     oprfPeriod: 13,
     proofs: 'required',
     ceremony: 'ceremony',
@@ -209,7 +206,7 @@ describe('every parameter of a manifest', () => {
       maxDifferences: 999,
       disclosureRateLimit: 7,
     } satisfies ProtocolParameters,
-    oprf: { budget: 11, allowance: 12, period: 13 } satisfies Required<OprfLimits>,
+    oprf: { maxDailyGain: 11, minTableSize: 12, period: 13 } satisfies Required<OprfLimits>,
     proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
     roles: [{ name: 'auditor', banks: [1] }],
   } satisfies Record<Chosen, unknown>;

@@ -277,9 +277,6 @@ const SETUP: Area = {
       'Use at least four banks and tolerate at least one fault, or choose `--profile shared`.',
     PROFILE_HASH_PARTITION:
       'Give `partitions` a [list of bounds](../guides/partitions.md) instead of a number, or choose the `shared` profile.',
-    PROFILE_RECORDS_MISSING:
-      'Give `--records` or `records`, the number of records of the largest bank, or choose the `shared` profile.',
-    PROFILE_RECORDS_INVALID: 'Set `--records` or `records` to the number of records of the largest bank.',
     OPRF_KEY_PLAN_INVALID:
       'Follow the message. All banks must choose the same `--profile`. If too few have their shares, all add `--new-key`.',
     OPRF_KEY_OFFER_INVALID:
@@ -405,7 +402,7 @@ const PRIVATE_PROFILE: Area = {
       'Do not rely on it. Check that the file is unchanged, and that the manifest is the one under which it was made.',
     OPRF_ELEMENTS_MISSING: 'Have the missing records evaluated, and add their elements to the cache first.',
     OPRF_ELEMENTS_MALFORMED:
-      'Restore the cache from a backup, or start an empty one. Evaluating again spends the allowance.',
+      'Restore the cache from a backup, or start an empty one. Evaluating again spends OPRF budget.',
     OPRF_ELEMENTS_OTHER_KEY: 'Start an empty cache. After a new OPRF key, every record is evaluated again.',
   },
 };

@@ -144,8 +144,7 @@ export async function soak(testbed, options) {
  */
 export async function oprf(testbed, options) {
   const scenario = calm(options, 600);
-  const limits = { budget: Math.ceil(scenario.records / 10), allowance: 4 * scenario.records };
-  await testbed.open({ ...scenario, oprf: limits }, { ...WAIT_FOR_ALL, oprfPrefetch: 'never' });
+  await testbed.open({ ...scenario, oprf: {} }, { ...WAIT_FOR_ALL, oprfPrefetch: 'never' });
   const { members } = testbed;
   const [, killed] = members;
   const generated = datasetsOf(scenario, 0);

@@ -45,7 +45,8 @@ const { manifest, secrets, shares } = createConsortium({
   faults: 1,
   schema,
   suite,
-  oprf: { budget: records, allowance: 3 * records },
+  // The servers read no export, so only the manifest tells them the size of the table.
+  oprf: { minTableSize: 2 * records },
   random: new Random(1),
 });
 const directory = mkdtempSync(join(tmpdir(), 'concordat-oprf-'));

@@ -24,7 +24,6 @@ import { Dataset, defineSchema } from '../../src/index.js';
 import { draftSalt, saltedRoot } from '../../src/protocol/draft/draft.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { oprfCost } from '../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec } from '../../src/protocol/oprf/transcript.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -51,11 +50,6 @@ const BALANCES = 100;
 const COMMON = 10;
 /** The number of accounts that one, two and three banks hold. */
 const HELD_BY = [30, 10, 10] as const;
-/** The allowance covers a dataset with every account of the consortium. The budget covers 16 changed records in each epoch. */
-const LIMITS = {
-  allowance: oprfCost(2 * HELD_BY.reduce<number>((sum, count) => sum + count, COMMON)),
-  budget: oprfCost(16),
-};
 /** Bytes of a VRF proof, from which a view's salt follows. */
 const VRF_PROOF_LENGTH = 80;
 
@@ -147,7 +141,7 @@ function run(
     network: networkPreset('synchronous', { banks: BANKS }),
     suite,
     seed: 1,
-    oprf: profile === 'private' ? LIMITS : undefined,
+    oprf: profile === 'private' ? {} : undefined,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
   const epochs: Epoch[] = [];
@@ -349,4 +343,4 @@ for (const [attacker, attack] of Object.entries(ATTACKERS))
     printRow([attacker, `\`${profile}\``, ...cells, changes, exposures, evaluated.size || '']);
     if (note) notes.push(`Under ${profile}, ${attacker}: ${note}.`);
   }
-console.log(`\n${notes.join('\n')}\nBudget ${LIMITS.budget} in each epoch, allowance ${LIMITS.allowance}.`);
+console.log(`\n${notes.join('\n')}`);

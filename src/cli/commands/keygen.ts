@@ -54,7 +54,7 @@ each other files in five steps:
   1. each bank generates its keys, and sends bank-a.pub.json:
        concordat keygen --id bank-a
   2. one of them makes a proposal, and sends manifest.proposal.json:
-       concordat manifest --schema schema.json --records 100000 *.pub.json
+       concordat manifest --schema schema.json *.pub.json
   3. each bank reveals its share of the seed, and sends bank-a.reveal.json:
        concordat reveal --keystore bank-a.keystore.json manifest.proposal.json
   4. each bank signs, and sends bank-a.signature.json:

@@ -65,7 +65,7 @@ function reportMistakes(mistakes: readonly ConfigProblem[], { json }: NodeFlags)
 async function checkNode(flags: NodeFlags): Promise<void> {
   const { setup, problems: mistakes } = await inspectNode(
     flags.config,
-    { ...flags, thorough: true },
+    { ...flags, thorough: true, onNotice: warn },
     keystoreTerminal,
   );
   if (!setup) return reportMistakes(mistakes, flags);

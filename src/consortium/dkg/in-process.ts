@@ -1,7 +1,7 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { DEFAULT_BUDGET_PERIOD, type OprfLimits, type OprfTerms } from '../manifest/oprf-terms.js';
+import { type OprfLimits, type OprfTerms, oprfLimitsOf } from '../manifest/oprf-terms.js';
 import type { Suite } from '../signing/suite.js';
 import { Dkg } from './dkg.js';
 import { dkgHash } from './dleq.js';
@@ -48,7 +48,7 @@ export interface GeneratedOprfKey {
  * @throws {@link DkgError} `OPRF_KEY_PLAN_INVALID` if the key is to be reshared and too many shares are lost
  */
 export function generateOprfKey(options: OprfKeyOptions, suite: Suite): GeneratedOprfKey {
-  const { faults, budget, allowance, period = DEFAULT_BUDGET_PERIOD, entropy, before, newKey } = options;
+  const { faults, entropy, before, newKey } = options;
   const predecessor = before ? dkgPredecessorOf(before.manifest) : null;
   // The label is hashed into the key, so it is part of the format.
   const context = dkgHash('dry-run', encode(predecessorCodec, predecessor));
@@ -68,7 +68,7 @@ export function generateOprfKey(options: OprfKeyOptions, suite: Suite): Generate
   );
   const { commitments, receive } = dkg.combine(banks.map((bank, i) => dkg.deal(i, bank, bank.secrets)));
   return {
-    terms: { version, budget, allowance, period, commitments },
+    terms: { version, ...oprfLimitsOf(options), commitments },
     shares: banks.map(({ oneTime }, i) => receive(i, oneTime)),
   };
 }

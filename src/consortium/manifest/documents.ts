@@ -68,10 +68,10 @@ export interface ManifestDocument {
   /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
   /**
-   * The OPRF terms: `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey`. Omitted under
+   * The OPRF terms: `version`, `minTableSize`, `maxDailyGain`, `period` and the hexadecimal `publicKey`. Omitted under
    * the `shared` profile.
    */
-  readonly oprf?: Readonly<Record<string, number | string>>;
+  readonly oprf?: Readonly<Record<string, number | string | null>>;
   /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -112,8 +112,8 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     ...(oprf && {
       oprf: {
         version: oprf.version,
-        budget: oprf.budget,
-        allowance: oprf.allowance,
+        minTableSize: oprf.minTableSize,
+        maxDailyGain: oprf.maxDailyGain,
         period: oprf.period,
         publicKey: toHex(oprf.commitments[0]!),
       },

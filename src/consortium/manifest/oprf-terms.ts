@@ -1,25 +1,22 @@
-import { fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
-/** The default renewal period of OPRF budgets, in seconds: one day. */
+/** The default period of OPRF budgets, in seconds: one day. */
 export const DEFAULT_BUDGET_PERIOD = 86_400;
 
 /**
- * The number of evaluations that each OPRF server grants each bank. A new record costs two evaluations, and a
- * changed record one.
+ * The optional limits on the OPRF budget. Each server keeps a token bucket for each bank, which follows the size and
+ * the changes of the table. An evaluation costs one token: a new record takes two, and a changed record one.
  */
 export interface OprfLimits {
-  /** The evaluations per period, from 1 to 2^32 − 1. Unused ones lapse. */
-  readonly budget: number;
+  /** The least table size that servers assume, for banks of very unequal size. From 0, the default, to 10^9. */
+  readonly minTableSize?: number | undefined;
   /**
-   * Extra evaluations, granted once per OPRF key to cover the initial dataset, from 0 to 2^32 − 1. They do
-   * not lapse.
+   * The most tokens that a bucket gains in one period, from 1 to 2^32 − 1, for a consortium that prefers stopping to
+   * more guesses. The default, null, sets no ceiling.
    */
-  readonly allowance: number;
-  /**
-   * The seconds after which a server renews the budget by its own clock, from 1 to 2^32 − 1. The default is
-   * one day.
-   */
+  readonly maxDailyGain?: number | null | undefined;
+  /** The length of the budget's day in seconds, by each server's own clock, from 1 to 2^32 − 1. The default is 86,400. */
   readonly period?: number | undefined;
 }
 
@@ -27,13 +24,50 @@ export interface OprfLimits {
 export interface OprfTerms extends OprfLimits {
   /** The version of the OPRF key, from 1. Resharing keeps the version and all OPRF outputs. */
   readonly version: number;
-  /** The seconds after which a server renews the budget by its own clock, from 1 to 2^32 − 1. */
+  /** The least table size that servers assume. */
+  readonly minTableSize: number;
+  /** The most tokens that a bucket gains in one period, or null for no ceiling. */
+  readonly maxDailyGain: number | null;
+  /** The length of the budget's day in seconds. */
   readonly period: number;
   /**
    * The Feldman VSS commitments to the key's polynomial: 2f + 1 ristretto255 elements of 32 bytes, starting
    * with the public key. The bank with index i holds the polynomial's value at i + 1.
    */
   readonly commitments: readonly Uint8Array[];
+}
+
+/** The largest `minTableSize`. The capacity of its bucket fits into 32 bits. */
+export const MAX_TABLE_SIZE = 1_000_000_000;
+
+/** The smallest daily floor, so that a tiny table can still change. */
+const MIN_FLOOR = 16;
+
+/** Returns the three limits with their defaults, and no other property. */
+export function oprfLimitsOf(limits: OprfLimits): Pick<OprfTerms, keyof OprfLimits> {
+  const { minTableSize = 0, maxDailyGain = null, period = DEFAULT_BUDGET_PERIOD } = limits;
+  return { minTableSize, maxDailyGain, period };
+}
+
+/** Returns the tokens that a bucket gains each period, for rows that only its bank holds: 5% of the table. */
+export const dailyFloor = (tableSize: number): number => Math.max(MIN_FLOOR, Math.ceil(tableSize / 20));
+
+/** Returns the tokens that a bucket gains for `need` evaluations that the servers need themselves: 1.05 for each. */
+export const tokensForNeed = (need: number): number => need + Math.ceil(need / 20);
+
+/** Returns the most tokens that a bucket holds: one full evaluation of the table, and at least the floor. */
+export const bucketCapacity = (tableSize: number): number =>
+  Math.max(dailyFloor(tableSize), tokensForNeed(2 * tableSize));
+
+/**
+ * Returns the most evaluations that one server grants one bank in a period: a full bucket and the period's gain.
+ * @param tableSize the largest table of an honest bank
+ * @param need the largest need of an honest bank in the period
+ */
+export function dailyGrantBound(limits: OprfLimits, tableSize: number, need: number): number {
+  const size = Math.max(tableSize, limits.minTableSize ?? 0);
+  const gain = tokensForNeed(need) + dailyFloor(size);
+  return bucketCapacity(size) + Math.min(gain, limits.maxDailyGain ?? gain);
 }
 
 /** Returns the number of key shares that an OPRF evaluation needs: t = 2f + 1. */
@@ -53,22 +87,25 @@ export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments'
 /** The encoding of the OPRF terms in a manifest. */
 export const oprfTermsCodec = struct<OprfTerms>({
   version: u32,
-  budget: u32,
-  allowance: u32,
+  minTableSize: u32,
+  maxDailyGain: nullable(u32),
   period: u32,
   commitments: commitmentsCodec,
 });
 
-/** Returns why the version, budget, allowance or period is out of range, or null. */
+/** Returns why the version or a limit is out of range, or null. */
 export function oprfNumbersFault(terms: Omit<OprfTerms, 'commitments'>): string | null {
-  for (const [name, least] of [
-    ['version', 1],
-    ['budget', 1],
-    ['allowance', 0],
-    ['period', 1],
-  ] as const)
-    if (!Number.isInteger(terms[name]) || terms[name] < least || terms[name] >= 2 ** 32)
-      return `the OPRF ${name} is ${terms[name]}, but must be from ${least} to 2^32 − 1`;
+  for (const [name, least, most] of [
+    ['version', 1, 2 ** 32 - 1],
+    ['minTableSize', 0, MAX_TABLE_SIZE],
+    ['maxDailyGain', 1, 2 ** 32 - 1],
+    ['period', 1, 2 ** 32 - 1],
+  ] as const) {
+    const value = terms[name];
+    if (name === 'maxDailyGain' && value === null) continue;
+    if (value === null || !Number.isInteger(value) || value < least || value > most)
+      return `the OPRF ${name} is ${value}, but must be from ${least} to ${most}`;
+  }
   return null;
 }
 

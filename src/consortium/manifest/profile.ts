@@ -1,10 +1,10 @@
-// The consequences of a privacy profile for those who create a consortium: when it can be chosen, how the
-// OPRF limits of `private` follow from a number of records, and the notice that a bank reads before it signs.
+// The consequences of a privacy profile for those who create a consortium: when it can be chosen,
+// and the notice that a bank reads before it signs.
 // docs/explanation/privacy.md has the full analysis.
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, type Schema } from '../../data/schema/schema.js';
-import { DEFAULT_BUDGET_PERIOD, guessBound, type OprfLimits } from './oprf-terms.js';
+import { dailyGrantBound, guessBound, type OprfLimits, oprfLimitsOf } from './oprf-terms.js';
 import type { Profile, ProtocolParameters } from './parameters.js';
 
 /** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
@@ -19,10 +19,6 @@ export type ProfileError =
   | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
   /** The profile is `private` and the schema splits its keys by hash into `partitions` partitions. */
   | { readonly code: 'PROFILE_HASH_PARTITION'; readonly partitions: number }
-  /** The profile is `private`, and neither a number of records nor OPRF limits are given. */
-  | { readonly code: 'PROFILE_RECORDS_MISSING' }
-  /** The number of records is not a whole number from 1 to 10^9. */
-  | { readonly code: 'PROFILE_RECORDS_INVALID'; readonly records: number }
   /** The profile is unknown, or it is `shared` although OPRF limits are given, or `private` without a table. */
   | { readonly code: 'PROFILE_INVALID'; readonly profile: string };
 
@@ -57,34 +53,8 @@ export function expectNoHashPartition(profile: Profile, { partition }: Pick<Sche
   );
 }
 
-/** The largest number of records from which OPRF limits are derived. The allowance must fit into 32 bits. */
-export const MAX_STATED_RECORDS = 1_000_000_000;
-
-/** The smallest derived budget, so that a tiny table can still change. */
-const MIN_BUDGET = 16;
-
-/**
- * Derives the OPRF limits of a `private` consortium from the number of records of its largest bank.
- *
- * A new record costs two evaluations and a changed record costs one. The allowance, 2.1 evaluations for each
- * record, pays for the initial dataset with a margin of 5%. The budget, one evaluation for every 20 records
- * and at least 16, pays for a day on which about 5% of the records change or 2.5% are new. Byzantine banks
- * can spend both on guesses: {@link privacyNotice} states how many.
- *
- * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
- */
-export function oprfLimitsFor(records: number): Required<OprfLimits> {
-  if (!Number.isInteger(records) || records < 1 || records > MAX_STATED_RECORDS)
-    profileError(
-      { code: 'PROFILE_RECORDS_INVALID', records },
-      `records is ${records}, not a whole number from 1 to ${MAX_STATED_RECORDS}`,
-    );
-  return {
-    budget: Math.max(MIN_BUDGET, Math.ceil(records / 20)),
-    allowance: 2 * records + Math.ceil(records / 10),
-    period: DEFAULT_BUDGET_PERIOD,
-  };
-}
+/** The table size of the example in the notice, unless the manifest sets a larger minimum. */
+const EXAMPLE_TABLE_SIZE = 1000;
 
 /** The parts of a proposal or of a manifest's body that decide what members can learn. */
 export interface PrivacyTerms {
@@ -133,8 +103,8 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
     ];
   return [
     `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it. A Byzantine leader can make that claim without knowing the key.${twoPartyNotice(terms)}`,
-    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, oprf)}`,
-    `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
+    `Guesses: testing a guess of a key or a record costs OPRF budget, which follows the table. ${guessBoundText(terms, oprf)}`,
+    `Metadata: ${metadata}; OPRF requests and announcements show how much a bank's data changes.`,
     `Totals: ${totalsNotice(terms)}`,
     `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
   ];
@@ -151,13 +121,16 @@ const twoPartyNotice = ({ banks, faults }: PrivacyTerms): string =>
  * budgets, so the budgets of all partitions can be spent on guesses about one.
  */
 function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLimits): string {
-  const { budget, allowance, period = DEFAULT_BUDGET_PERIOD } = limits;
+  const { minTableSize, maxDailyGain, period } = oprfLimitsOf(limits);
   const partitions = schema.partition?.count ?? 1;
-  const guesses = (evaluations: number): string =>
-    grouped(guessBound(banks.length, faults, partitions * evaluations));
-  const interval = period === 86_400 ? 'a day' : `every ${grouped(period)} s`;
-  const scope = partitions > 1 ? `, in all ${grouped(partitions)} partitions together` : '';
-  return `${byzantineBanks(faults)} can test ${guesses(budget)} guesses ${interval}, and ${guesses(allowance)} more once for each OPRF key${scope}, also against messages of earlier epochs.`;
+  const size = Math.max(EXAMPLE_TABLE_SIZE, minTableSize);
+  const guesses = (need: number): string =>
+    grouped(guessBound(banks.length, faults, partitions * dailyGrantBound(limits, size, need)));
+  const interval = period === 86_400 ? 'one day' : `${grouped(period)} s`;
+  const scope = partitions > 1 ? ` in each of ${grouped(partitions)} partitions` : '';
+  const ceiling =
+    maxDailyGain === null ? 'without a ceiling' : `up to ${guesses(maxDailyGain)} guesses in ${interval}`;
+  return `With ${grouped(size)} records${scope}, ${byzantineBanks(faults)} can save up for ${guesses(0)} guesses in ${interval}, or about ${guesses(size)} if every record changes, also against messages of earlier epochs. Whoever can plant records at honest banks raises the budget, ${ceiling}.`;
 }
 
 function totalsNotice({ schema, oprf, proofs, parameters: { statistics } }: PrivacyTerms): string {

@@ -8,7 +8,7 @@ import { dkgHash } from '../dkg/dleq.js';
 import { dkgError } from '../dkg/messages.js';
 import { type DkgPredecessor, predecessorCodec } from '../dkg/offer.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from '../manifest/manifest.js';
-import { DEFAULT_BUDGET_PERIOD, type OprfLimits, oprfNumbersFault } from '../manifest/oprf-terms.js';
+import { type OprfLimits, oprfLimitsOf, oprfNumbersFault } from '../manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../manifest/parameters.js';
 import { expectNoHashPartition } from '../manifest/profile.js';
 
@@ -51,11 +51,6 @@ export interface ManifestProposalOptions extends Omit<ManifestProposal, 'schema'
   readonly schema?: Schema | undefined;
   /** The privacy profile; `private` by default. Without a table it is `shared`: all members read every operation. */
   readonly profile?: Profile | undefined;
-  /**
-   * The number of records of the largest bank. Under `private` the OPRF limits are derived from it by
-   * `oprfLimitsFor`, unless `oprf` states them.
-   */
-  readonly records?: number | undefined;
   /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `on`. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
@@ -83,11 +78,13 @@ export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Ar
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
   const digest = hash('proposal', manifestDigest({ ...proposal, dryRun: false, banks }));
   if (!oprf) return digest;
-  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = oprf;
+  const { version, predecessor = null } = oprf;
+  const { minTableSize, maxDailyGain, period } = oprfLimitsOf(oprf);
   return dkgHash(
     'proposal',
     digest,
-    ...[version, budget, allowance, period].map(uint64),
+    // A ceiling of 0 is invalid, so 0 can stand for none.
+    ...[version, minTableSize, maxDailyGain ?? 0, period].map(uint64),
     encode(predecessorCodec, predecessor),
     ...offersOf(banks),
   );
@@ -108,7 +105,7 @@ export function dkgOf(proposal: ManifestProposal): Dkg | null {
     );
   }
   expectNoHashPartition('private', proposal.schema);
-  const fault = oprfNumbersFault({ ...oprf, period: oprf.period ?? DEFAULT_BUDGET_PERIOD });
+  const fault = oprfNumbersFault({ ...oprf, ...oprfLimitsOf(oprf) });
   if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = oprf;
   return new Dkg(

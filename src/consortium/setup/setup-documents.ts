@@ -79,8 +79,8 @@ const shapes = {
     oprf: v.optional(
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
-        budget: whole(1, 2 ** 32 - 1),
-        allowance: whole(0, 2 ** 32 - 1),
+        minTableSize: v.optional(whole(0, 2 ** 32 - 1)),
+        maxDailyGain: v.nullish(whole(1, 2 ** 32 - 1)),
         period: v.optional(whole(1, 2 ** 32 - 1)),
         predecessor: v.optional(
           v.pipe(

@@ -23,9 +23,9 @@ import {
   type ManifestBody,
   manifestDigest,
 } from '../manifest/manifest.js';
-import { DEFAULT_BUDGET_PERIOD } from '../manifest/oprf-terms.js';
+import { oprfLimitsOf } from '../manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from '../manifest/parameters.js';
-import { defaultProfile, oprfLimitsFor, profileError, profileFault } from '../manifest/profile.js';
+import { defaultProfile, profileError, profileFault } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
 import { expectTolerance } from '../manifest/quorum.js';
 import type { Suite } from '../signing/suite.js';
@@ -129,7 +129,7 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
  * a bad key is found early. The order of `banks` does not matter.
  *
- * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank.
+ * The profile is `private` unless `shared` is asked for. A private proposal needs a `keyOffer` of every bank.
  * Show each bank the `privacyNotice` of the proposal before it signs.
  *
  * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
@@ -189,7 +189,6 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
 export function withProfileDefaults({
   schema = NO_TABLE,
   profile = defaultProfile(schema),
-  records,
   ...options
 }: ManifestProposalOptions): ManifestProposal {
   if (!PROFILES.includes(profile))
@@ -214,12 +213,7 @@ export function withProfileDefaults({
   if (profile === 'shared' && options.oprf)
     profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
   if (profile === 'shared' || options.oprf) return proposal;
-  if (records === undefined)
-    profileError(
-      { code: 'PROFILE_RECORDS_MISSING' },
-      "the private profile needs `records`, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose `profile: 'shared'`",
-    );
-  return { ...proposal, oprf: { version: 1, ...oprfLimitsFor(records) } };
+  return { ...proposal, oprf: { version: 1, ...oprfLimitsOf({}) } };
 }
 
 function expectValidKeys(bank: ProposedBank, bls: Bls): void {
@@ -318,14 +312,11 @@ export function buildManifestBody(
   // This is never a dry run, because each bank keeps its own keys.
   const body = { ...rest, dryRun: false, banks };
   if (!oprf) return body;
-  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = oprf;
   return {
     ...body,
     oprf: {
-      version,
-      budget,
-      allowance,
-      period,
+      version: oprf.version,
+      ...oprfLimitsOf(oprf),
       commitments: keySharingOf(proposal, reveals)!.commitments,
     },
   };

@@ -131,14 +131,7 @@ export class LogFile {
       const chain = new FrameChain(MAGIC);
       const first = await LogFile.#readHeader(path, file, size, chain, identity);
       await checkNotedLength(fs, path, size);
-      let end = first;
-      for (;;) {
-        const record = await readFrame(path, file, size, chain, end);
-        if (!record) break;
-        onRecord(record, end);
-        chain.advance(record);
-        end += HEAD + record.length + TAIL;
-      }
+      const end = await readFrames(path, file, size, chain, first, onRecord);
       const dropped = end < size ? { offset: end, bytes: size - end } : null;
       if (dropped) await fileOperation(path, 'truncate', () => file.truncate(end));
       await removeNotedLength(fs, path);
@@ -151,6 +144,24 @@ export class LogFile {
     } catch (error) {
       await file.close();
       throw error;
+    }
+  }
+
+  /** @internal Passes each whole record to `onRecord` and changes nothing, so another process may be appending. */
+  static async scan(
+    fs: FileSystem,
+    path: string,
+    identity: LogIdentity,
+    onRecord: (record: Uint8Array) => void,
+  ): Promise<void> {
+    const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
+    try {
+      const size = await fileOperation(path, 'stat', () => file.size());
+      const chain = new FrameChain(MAGIC);
+      const first = await LogFile.#readHeader(path, file, size, chain, identity);
+      await readFrames(path, file, size, chain, first, onRecord);
+    } finally {
+      await file.close();
     }
   }
 
@@ -425,5 +436,24 @@ async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, positio
         'nothing was written',
       );
     written += count;
+  }
+}
+
+/** Passes each whole record from the offset `first` to `onRecord`, and returns the offset after the last. */
+async function readFrames(
+  path: string,
+  file: OpenFile,
+  size: number,
+  chain: FrameChain,
+  first: number,
+  onRecord: (record: Uint8Array, offset: number) => void,
+): Promise<number> {
+  let end = first;
+  for (;;) {
+    const record = await readFrame(path, file, size, chain, end);
+    if (!record) return end;
+    onRecord(record, end);
+    chain.advance(record);
+    end += HEAD + record.length + TAIL;
   }
 }

@@ -39,12 +39,11 @@ export function expectMatchingManifest({ schema, banks, body }: Manifest): void 
 
 /** The settings that have no effect on matching. */
 const TABLE_SETTINGS = [
-  'records',
   'statistics',
   'maxDifferences',
   'disclosureRateLimit',
-  'oprfBudget',
-  'oprfAllowance',
+  'oprfMinTableSize',
+  'oprfMaxDailyGain',
   'oprfPeriod',
   'ceremony',
   'provingTime',

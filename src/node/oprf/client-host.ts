@@ -2,10 +2,9 @@ import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
 import type { Receiver } from '../../host/inbox.js';
+import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
-import { oprfCost } from '../../protocol/oprf/messages.js';
-import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
@@ -39,6 +38,8 @@ interface ClientTask {
   refusedMs: number;
   /** The renewal time and the servers of the last `waiting` event; undefined if outputs have arrived since. */
   reported?: string | undefined;
+  /** Whether the pending tick was set for an exhausted budget. */
+  isPaused?: boolean;
 }
 
 type ClientInput =
@@ -58,6 +59,8 @@ interface ClientStep extends HostedStep {
 
 /** The id of the timer after which requests are repeated. */
 const TICK_TIMER = 'tick';
+/** The id of the timer after which a shortage of tokens is reported. */
+const SHORTAGE_TIMER = 'shortage';
 
 /** Runs a bank's `OprfClient`: drives its timers and jobs, and stores the elements that it obtains. */
 export class OprfClientHost {
@@ -75,7 +78,14 @@ export class OprfClientHost {
   /** The number of requests for a transcript so far, which names their timers. */
   #transcripts = 0;
 
-  constructor(private readonly context: OprfHostContext) {
+  /** How long the bank has been short of tokens since it last had all its outputs. */
+  #shortage: 'none' | 'brief' | 'lasting' = 'none';
+
+  /** @param onFigures receives the bank's figures after each export, once they are durable */
+  constructor(
+    private readonly context: OprfHostContext,
+    private readonly onFigures: (figures: OprfOwnFigures) => void,
+  ) {
     const { party, options } = context;
     this.file = new OprfElementFile(context);
     this.#client = new OprfClient({ ...party, now: context.now() });
@@ -97,7 +107,14 @@ export class OprfClientHost {
   async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
     const dataset = claims.records;
     // Inputs keep their order, so the task begins after this. A failure stops the node, which rejects the task.
-    this.host.add({ type: 'file', use: (file) => file.recall(claims) });
+    this.host.add({
+      type: 'file',
+      use: async (file) => {
+        await file.recall(claims);
+        await file.countNeed(claims);
+        this.onFigures(file.figures);
+      },
+    });
     const { end, obtained } = await this.#begin(dataset, (task) => {
       const { digests, total } = this.file.cache.missing(dataset);
       task.total = total;
@@ -124,8 +141,7 @@ export class OprfClientHost {
       while (!isOverdue) {
         const { end, transcript } = await this.#begin(null, () => this.#client.requestTranscript(digest));
         if (transcript) return transcript;
-        if (end === 'exhausted')
-          throw oprfHostError('OPRF_UNAVAILABLE', 'the budget of this period is used up');
+        if (end === 'exhausted') throw oprfHostError('OPRF_UNAVAILABLE', 'the budget is used up');
         if (end !== 'superseded') throw oprfHostError('OPRF_UNAVAILABLE', 'no quorum has answered in time');
         while (this.#task && !isOverdue) await new Promise<void>((wake) => this.#waiting.push(wake));
       }
@@ -202,6 +218,7 @@ export class OprfClientHost {
     const { faults, parameters } = party.manifest;
     const { state, renewsAt } = this.#client.status;
     const isExhausted = state === 'exhausted' && renewsAt !== null;
+    task.isPaused = isExhausted;
     const pause = isExhausted
       ? Math.min(Math.max(2 * parameters.delta, renewsAt - now()), MAX_PAUSE * this.#patienceMs)
       : Math.min(Math.max(2 * parameters.delta, task.quietMs), this.#patienceMs / 3);
@@ -235,6 +252,8 @@ export class OprfClientHost {
     switch (input.type) {
       case 'message': {
         const effects = this.#client.receive(input.from, input.bytes);
+        // Tokens have arrived, so a request that is lost now must not wait for the long pause.
+        if (this.#task?.isPaused && this.#client.status.state === 'asking') this.#scheduleTick(this.#task);
         if (effects[0]?.type !== 'dropped') this.#clearSuspicion(input.from);
         return effects;
       }
@@ -275,6 +294,7 @@ export class OprfClientHost {
     if (!task) return;
     const { status } = this.#client;
     if (status.state === 'done') {
+      if (task.dataset) this.#endShortage();
       this.#end('done');
       return;
     }
@@ -283,17 +303,35 @@ export class OprfClientHost {
     else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
   }
 
-  /** Reports how many outputs are missing and when they are expected, unless that is unchanged. */
-  #reportWait(task: ClientTask, { renewsAt, short }: OprfClientStatus): void {
+  /**
+   * Starts the wait before a shortage is reported. On a busy day the first bank to read its export is refused until the
+   * others have read theirs, which must neither alarm its operator nor make the start barrier leave it out.
+   */
+  #beginShortage(): void {
+    this.#shortage = 'brief';
+    this.#after(SHORTAGE_TIMER, this.#patienceMs / 3, () => {
+      this.#shortage = 'lasting';
+      return [];
+    });
+  }
+
+  #endShortage(): void {
+    this.#shortage = 'none';
+    this.host.setTimer(SHORTAGE_TIMER, null);
+  }
+
+  /** Reports how many outputs are missing and who refuses them, unless that is unchanged. */
+  #reportWait(task: ClientTask, { state, renewsAt, short }: OprfClientStatus): void {
+    if (state === 'exhausted' && this.#shortage !== 'lasting') {
+      if (this.#shortage === 'none') this.#beginShortage();
+      return;
+    }
     const summary = `${renewsAt}/${short}`;
     if (task.reported === summary) return;
     task.reported = summary;
     const refusedBy = short.map((server) => this.context.party.manifest.banks[server]!.id);
-    const { budget, period } = oprfTermsOf(this.context.party.manifest);
     const lacking = Math.max(1, task.total - task.obtained);
-    const furtherPeriods = Math.ceil(oprfCost(lacking) / budget) - 1;
-    const completeAt = renewsAt === null ? null : renewsAt + 1000 * period * furtherPeriods;
-    this.context.emit({ type: 'waiting', lacking, refusedBy, renewsAt, completeAt });
+    this.context.emit({ type: 'waiting', lacking, refusedBy, renewsAt });
   }
 
   #perform(effect: OprfEffect): void {

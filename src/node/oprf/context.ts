@@ -27,6 +27,12 @@ export interface OprfHostContext {
   fail(failure: unknown): void;
 }
 
+/** The OPRF folder of a bank, for reading it while its node may be running. */
+export interface OprfFolder extends Pick<OprfHostContext, 'fs' | 'name'> {
+  readonly directory: string;
+  readonly manifest: OprfParty['manifest'];
+}
+
 /** The limits of the client's inbox, and of the server's. */
 export const OPRF_INBOX_LIMITS = {
   /** One message takes a signature check and a signature, and the epoch gets its turn before the next. */

@@ -1,6 +1,15 @@
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Decoded,
+  decode,
+  encode,
+  list,
+  struct,
+  u53,
+  union,
+} from '../../crypto/encoding/encoding.js';
 import type { Claims } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -8,9 +17,11 @@ import { KeyIndex } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
+import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
+import { oprfCost } from '../../protocol/oprf/messages.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import type { OprfHostContext } from './context.js';
-import { openOptionalFile } from './optional-file.js';
+import type { OprfFolder, OprfHostContext } from './context.js';
+import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 
 const codec = union<{
   elements: { readonly rows: Uint8Array };
@@ -18,10 +29,13 @@ const codec = union<{
   begun: { readonly inputs: Uint8Array };
   /** The number of records in the largest table that went into an epoch. */
   largest: { readonly records: number };
+  /** The bank's figures after an export, and the fingerprints of the digests that it added to the need. */
+  need: OprfOwnFigures & { readonly counted: readonly number[] };
 }>({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
   largest: struct({ records: u53 }),
+  need: struct({ need: u53, tableSize: u53, counted: list(u53, 1 << 27, 'fingerprints') }),
 });
 type Entry = Decoded<typeof codec>;
 
@@ -43,6 +57,8 @@ const SLACK = 1024;
 const SPARE = 1 << 14;
 /** The average number of bytes per element above which the file is compacted. */
 const ROW_BYTES = 256;
+/** The least number of counted digests to remember that no longer occur in the export, and were never evaluated. */
+const MIN_ABANDONED = 1 << 20;
 
 /** Splits bytes into pieces of 32. */
 export const split32 = (row: Uint8Array): Uint8Array[] =>
@@ -67,6 +83,63 @@ function contains(sorted: Float64Array, value: number): boolean {
   return sorted[low] === value;
 }
 
+/** Returns the fingerprints of stored elements. The digests are the first of three columns after the public key. */
+function fingerprintsOfRows(rows: Uint8Array): Float64Array {
+  const columns = rows.subarray(DIGEST);
+  return fingerprintsOf(columns.subarray(0, columns.length / 3));
+}
+
+function keyDigestAt({ store }: Dataset, row: number): Uint8Array {
+  const { first, keyDigests } = store.digestsAround(row);
+  return keyDigests.slice(DIGEST * (row - first), DIGEST * (row - first + 1));
+}
+
+/** Returns the elements that the base has for the claimed keys, unless the cache has them too. */
+function elementsInBase({ base, records }: Claims, cache: OprfElementCache) {
+  if (base.summary.rows === 0) return [];
+  const known = [];
+  for (const row of records.rows) {
+    const digest = keyDigestAt(records, row);
+    const held = cache.get(digest) ? null : base.find(digest);
+    if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
+  }
+  return known;
+}
+
+/** Returns the number of claimed records whose keys the base lacks. */
+function countNewKeys(base: Claims['base'], records: Dataset): number {
+  if (base.summary.rows === 0) return records.size;
+  return records.rows.reduce((sum, row) => sum + Number(!base.find(keyDigestAt(records, row))), 0);
+}
+
+/** Returns an index of concatenated digests. */
+function indexOf(digests: Uint8Array): KeyIndex {
+  const index = new KeyIndex({ keyDigests: digests });
+  for (let row = 0; row < digests.length / DIGEST; row++) index.add(row);
+  return index;
+}
+
+/** Returns the number of elements that a node would request for these claims. It changes no file. */
+export async function countMissingElements(
+  { fs, name, directory, manifest }: OprfFolder,
+  claims: Claims,
+): Promise<number> {
+  const cache = new OprfElementCache(oprfTermsOf(manifest).commitments[0]!);
+  for (const { digest, oprfElement, output } of elementsInBase(claims, cache))
+    cache.add(digest, oprfElement, output);
+  const wanted = indexOf(cache.missing(claims.records).digests);
+  const identity: LogIdentity = { kind: 'witnesses', consortiumId: cache.publicKey, bank: name };
+  const scan = (file: string): Promise<boolean> =>
+    scanOptionalFile(fs, join(directory, file), identity, (record) => {
+      const entry = decode(codec, record);
+      if (entry.type === 'elements') cache.load(entry.rows, wanted);
+    });
+  await scan('witnesses');
+  let archive = 0;
+  while (await scan(`witnesses-${archive}`)) archive++;
+  return cache.missing(claims.records).total;
+}
+
 /**
  * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
  * is `witnesses`. Calls must not overlap.
@@ -78,6 +151,10 @@ function contains(sorted: Float64Array, value: number): boolean {
 export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
+  /** The bank's cumulative need under this key, and the size of its latest table. */
+  figures: OprfOwnFigures = { need: 0, tableSize: 0 };
+  /** The fingerprints of the digests that count as need and have no element yet, oldest first. */
+  readonly #counted = new Set<number>();
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
   #archives = 0;
@@ -113,22 +190,38 @@ export class OprfElementFile {
   ): Promise<number> {
     const { size } = this.cache;
     for (const { digest, oprfElement, output } of all) this.cache.add(digest, oprfElement, output);
-    if (this.cache.size > size) await this.#append({ type: 'elements', rows: this.cache.toBytes(size) });
+    if (this.cache.size > size) {
+      const rows = this.cache.toBytes(size);
+      this.#settleNeed(rows);
+      await this.#append({ type: 'elements', rows });
+    }
     return this.cache.size - size;
   }
 
   /** Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones. */
-  async recall({ base, records }: Claims): Promise<void> {
-    if (base.summary.rows === 0) return this.#readArchives(records);
-    const known = [];
-    for (const row of records.rows) {
-      const { first, keyDigests } = records.store.digestsAround(row);
-      const digest = keyDigests.slice(DIGEST * (row - first), DIGEST * (row - first + 1));
-      const held = this.cache.get(digest) ? null : base.find(digest);
-      if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
-    }
-    await this.add(known);
-    await this.#readArchives(records);
+  async recall(claims: Claims): Promise<void> {
+    const known = elementsInBase(claims, this.cache);
+    if (known.length > 0) await this.add(known);
+    await this.#readArchives(claims.records);
+  }
+
+  /**
+   * Durably adds the digests that these claims lack to the bank's need. A digest counts once, however often it is
+   * read, because need buys guesses for all other banks. Call `recall` first.
+   */
+  async countNeed({ base, records, removed }: Claims): Promise<void> {
+    const lacking = fingerprintsOf(this.cache.missing(records).digests);
+    const counted = [...lacking.filter((each) => !this.#counted.has(each))];
+    const { rows } = base.summary;
+    const tableSize = Math.max(rows, rows - removed.length + countNewKeys(base, records));
+    if (counted.length === 0 && tableSize === this.figures.tableSize) return;
+    await this.record({
+      type: 'need',
+      need: this.figures.need + oprfCost(counted.length),
+      tableSize,
+      counted,
+    });
+    this.#forgetAbandoned(lacking.sort());
   }
 
   record(entry: Entry): Promise<void> {
@@ -201,8 +294,7 @@ export class OprfElementFile {
     const { cache } = this;
     const { size } = cache;
     const { digests, total } = cache.missing(dataset);
-    const wanted = new KeyIndex({ keyDigests: digests });
-    for (let row = 0; row < total; row++) wanted.add(row);
+    const wanted = indexOf(digests);
     const sought = fingerprintsOf(digests);
     for (let number = this.#archives - 1; number >= 0 && cache.size < size + total; number--) {
       const held = this.#fingerprints.get(number);
@@ -218,9 +310,7 @@ export class OprfElementFile {
       const entry = decode(codec, record);
       if (entry.type !== 'elements') return;
       this.cache.load(entry.rows, wanted);
-      // The digests are the first of three columns, which follow the public key.
-      const columns = entry.rows.subarray(DIGEST);
-      for (const each of fingerprintsOf(columns.subarray(0, columns.length / 3))) fingerprints.push(each);
+      for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
     });
     if (found instanceof LogFile) await found.close();
     this.#fingerprints.set(number, Float64Array.from(fingerprints).sort());
@@ -241,9 +331,28 @@ export class OprfElementFile {
     await this.#file!.replace(this.#records());
   }
 
+  /** Forgets the fingerprints of elements that have arrived, since the elements now keep their digests from counting. */
+  #settleNeed(rows: Uint8Array): void {
+    if (this.#counted.size === 0) return;
+    for (const each of fingerprintsOfRows(rows)) this.#counted.delete(each);
+  }
+
+  /** Bounds the fingerprints of exports that were replaced before their evaluation. The oldest go first. */
+  #forgetAbandoned(lacking: Float64Array): void {
+    for (const each of this.#counted) {
+      if (this.#counted.size <= lacking.length + Math.max(MIN_ABANDONED, 2 * this.largest)) return;
+      if (!contains(lacking, each)) this.#counted.delete(each);
+    }
+  }
+
   #apply(entry: Entry): void {
-    if (entry.type === 'elements') this.cache.load(entry.rows);
-    else if (entry.type === 'largest') this.largest = entry.records;
+    if (entry.type === 'elements') {
+      this.cache.load(entry.rows);
+      this.#settleNeed(entry.rows);
+    } else if (entry.type === 'need') {
+      this.figures = { need: entry.need, tableSize: entry.tableSize };
+      for (const each of entry.counted) this.#counted.add(each);
+    } else if (entry.type === 'largest') this.largest = entry.records;
     else
       this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
         -MAX_BEGUN,
@@ -252,12 +361,15 @@ export class OprfElementFile {
 
   async #append(entry: Entry): Promise<void> {
     const file = this.#file!;
-    if (file.size > ROW_BYTES * (this.cache.size + SLACK)) await file.replace(this.#records());
+    const fingerprintBytes = 8 * this.#counted.size;
+    if (file.size > ROW_BYTES * (this.cache.size + SLACK) + 2 * fingerprintBytes)
+      await file.replace(this.#records());
     else await file.append(encode(codec, entry));
   }
 
   *#records(): Iterable<Uint8Array> {
     yield encode(codec, { type: 'largest', records: this.largest });
+    yield encode(codec, { type: 'need', ...this.figures, counted: [...this.#counted] });
     for (let from = 0; from < this.cache.size; from += SEGMENT)
       yield encode(codec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
     for (const inputs of this.#begun) yield encode(codec, { type: 'begun', inputs });

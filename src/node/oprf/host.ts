@@ -75,7 +75,8 @@ export class OprfHost implements NodeOprf {
   readonly #context: OprfHostContext;
   readonly #server: OprfServerHost;
   readonly #client: OprfClientHost;
-  #isDraining = false;
+  /** Whether messages may leave. The transport starts only after `open`. */
+  #isSending = false;
   /** Identifies the running call of `prepare`. An epoch waits for it, so `evaluate` must not supersede it. */
   #preparation: object | null = null;
   #lock: FileLock | null = null;
@@ -89,7 +90,7 @@ export class OprfHost implements NodeOprf {
     const options = node.oprf!;
     const self = manifest.indexOf(node.bank);
     const send = (to: number, message: Uint8Array): void => {
-      if (this.#isDraining) return;
+      if (!this.#isSending) return;
       if (to === self) this.receive(self, message);
       else transport.send(to, message);
     };
@@ -108,7 +109,7 @@ export class OprfHost implements NodeOprf {
       },
     };
     this.#server = new OprfServerHost(this.#context, bank.next.epoch);
-    this.#client = new OprfClientHost(this.#context);
+    this.#client = new OprfClientHost(this.#context, (figures) => this.#server.setOwnFigures(figures));
   }
 
   /**
@@ -124,6 +125,9 @@ export class OprfHost implements NodeOprf {
     this.#lock = await FileLock.acquire(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses());
     await this.#server.open(this.node.directory, this.bank);
     await this.#client.file.open();
+    this.#server.setOwnFigures(this.#client.file.figures);
+    await this.#server.host.settled();
+    this.#isSending = true;
   }
 
   /** Whether neither the client nor the server has an input, a write or a job in progress. */
@@ -137,11 +141,12 @@ export class OprfHost implements NodeOprf {
   }
 
   async status(): Promise<OprfStatus> {
-    const { usage, wereLost } = this.#server;
+    const { usage, figures, wereLost } = this.#server;
     const { cache, largest } = this.#client.file;
     const { backend, threads } = this.#context.pool;
     return {
       usage,
+      figures,
       countsLost: wereLost,
       cached: cache.size,
       isFirst: largest === 0,
@@ -200,7 +205,7 @@ export class OprfHost implements NodeOprf {
 
   /** Stops sending, even to this bank itself, so that the work in progress runs out while the node closes. */
   drain(): void {
-    this.#isDraining = true;
+    this.#isSending = false;
   }
 
   /** Fails the current request, stops the threads, and prevents further steps. */

@@ -1,6 +1,6 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
-import type { LogError } from '../../host/storage/log-error.js';
+import { fileOperation, type LogError } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 
 /**
@@ -24,4 +24,23 @@ export async function openOptionalFile(
     if (detail.what === 'it belongs to another consortium') return 'other-key';
     throw error;
   }
+}
+
+/**
+ * Reads the usable records of such a file without changing it, and returns whether the file exists.
+ * @throws `LOG_FAILED`
+ */
+export async function scanOptionalFile(
+  fs: FileSystem,
+  path: string,
+  identity: LogIdentity,
+  onRecord: (record: Uint8Array) => void,
+): Promise<boolean> {
+  if (!(await fileOperation(path, 'look', () => fs.exists(path)))) return false;
+  try {
+    await LogFile.scan(fs, path, identity, onRecord);
+  } catch (error) {
+    if (!isConcordatError(error) || error.code === 'LOG_FAILED') throw error;
+  }
+  return true;
 }

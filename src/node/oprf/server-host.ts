@@ -4,12 +4,13 @@ import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput
 import type { Receiver } from '../../host/inbox.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
+import { BudgetCounts, type OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
 import { oprfProtocolError, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { OprfServer, type OprfUsage } from '../../protocol/oprf/server.js';
-import { type BankProgress, OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
-import { openOptionalFile } from './optional-file.js';
-import { DROP_CODES, type OprfEvent, oprfHostError } from './types.js';
+import { type BankProgress, OPRF_INBOX_LIMITS, type OprfFolder, type OprfHostContext } from './context.js';
+import { openOptionalFile, scanOptionalFile } from './optional-file.js';
+import { DROP_CODES, type OprfEvent, type OprfStatus, oprfHostError } from './types.js';
 
 /**
  * The only record in the `counts` file, which stores the evaluations granted to each bank. The file is always
@@ -38,8 +39,42 @@ const codec = struct<SavedCounts>({
   counts: nullable(bytes(1 << 20, 'counts')),
 });
 
+/** Returns the identity of a `counts` file. It belongs to a key rather than to a manifest, so the consortium id is zero. */
+const identityOf = (bank: string): LogIdentity => ({
+  kind: 'counts',
+  consortiumId: new Uint8Array(32),
+  bank,
+});
+
+/**
+ * Returns the tokens that a bank has at its own server, or null if that has no reliable counts. Every server charges
+ * every batch, so this estimates the bank's buckets at the others. It changes no file.
+ */
+export async function readOwnTokens(
+  { fs, name, directory, manifest }: OprfFolder,
+  now: number,
+): Promise<number | null> {
+  const records: SavedCounts[] = [];
+  await scanOptionalFile(fs, join(directory, 'counts'), identityOf(name), (record) =>
+    records.push(decode(codec, record)),
+  );
+  const [found] = records;
+  if (!found?.counts || found.wereLost || found.version !== oprfTermsOf(manifest).version) return null;
+  const bank = manifest.indexOf(name);
+  return new BudgetCounts({ manifest, bank, now }, found.counts).left(bank);
+}
+
+/** The first pause between ticks while the server refuses a bank, in Δ. It doubles, because a refusal can last for days. */
+const FIRST_TICK = 4;
+/** The longest pause between ticks, in Δ. */
+const LAST_TICK = 64;
+
 type ServerInput =
   | MessageInput
+  /** The bank has read an export. */
+  | { readonly type: 'figures'; readonly figures: OprfOwnFigures }
+  /** A pause of so many Δ has passed since the server refused a bank, or since its last tick. */
+  | { readonly type: 'tick'; readonly pause: number }
   /** The bank's log is about to reach `epoch`, or was found to be lost. */
   | { readonly type: 'progress'; readonly epoch: number; readonly isLoss: boolean }
   /** A job that `server` started for a client has ended. */
@@ -73,6 +108,8 @@ export class OprfServerHost {
   #server: OprfServer | null = null;
   /** Whether the counts were already discarded for the bank's current amnesia. */
   #hasAmnesia = false;
+  #ownFigures: OprfOwnFigures = { need: 0, tableSize: 0 };
+  #isTickPending = false;
 
   /** @param epoch the next epoch of the bank's log */
   constructor(
@@ -93,8 +130,7 @@ export class OprfServerHost {
     this.receive = this.host.connect(party.manifest.size, messageInput);
     this.#share = options.share && new Uint8Array(options.share);
     this.#path = join(options.directory, 'counts');
-    // The counts belong to a key rather than to a manifest, so the consortium id is zero.
-    this.#identity = { kind: 'counts', consortiumId: new Uint8Array(32), bank: name };
+    this.#identity = identityOf(name);
     this.#saved = {
       version: oprfTermsOf(party.manifest).version,
       reached: epoch,
@@ -106,6 +142,10 @@ export class OprfServerHost {
   get usage(): OprfUsage[] {
     this.#server?.advance(this.context.now());
     return this.#server?.usage() ?? [];
+  }
+
+  get figures(): OprfStatus['figures'] {
+    return this.#server?.figures ?? { tableSize: 0, need: 0 };
   }
 
   get wereLost(): boolean {
@@ -134,8 +174,8 @@ export class OprfServerHost {
     this.#hasAmnesia = bank.hasAmnesia;
     if (bank.hasAmnesia) this.#discardCounts('log-lost');
     else if (!found) {
-      // Neither guess is safe. Assuming that this is the bank's first share would refill the allowances.
-      // Assuming that the counts were lost would, if f + 1 banks did so, end the allowances for everyone.
+      // Neither guess is safe. Assuming that this is the bank's first share would refill the buckets.
+      // Assuming that the counts were lost would, if f + 1 banks did so, stop all evaluations for two periods.
       if (!hasServed && isFirstShare === null && file === 'missing')
         throw oprfHostError(
           'OPRF_MISCONFIGURED',
@@ -161,6 +201,11 @@ export class OprfServerHost {
     this.#hasAmnesia = hasAmnesia;
     if (!isLoss && epoch <= this.#saved.reached) return;
     await this.host.call({ type: 'progress', epoch, isLoss });
+  }
+
+  /** Passes the bank's need and table size to the server, which announces them. They must be durable. */
+  setOwnFigures(figures: OprfOwnFigures): void {
+    this.host.add({ type: 'figures', figures });
   }
 
   erase(): void {
@@ -196,22 +241,37 @@ export class OprfServerHost {
   }
 
   #step(input: ServerInput | TimerInput): ServerStep {
-    if (input.type === 'message') {
-      this.#server?.advance(this.context.now());
+    const { bank } = this.context.party;
+    this.#server?.advance(this.context.now());
+    if (input.type === 'message')
       return this.#stepOf(input.from, this.#server?.receive(input.from, input.bytes) ?? []);
+    if (input.type === 'figures') {
+      this.#ownFigures = input.figures;
+      return this.#stepOf(bank, this.#server?.setOwnFigures(input.figures) ?? []);
+    }
+    if (input.type === 'tick') {
+      const effects = this.#server?.tick() ?? [];
+      this.#isTickPending = false;
+      this.#scheduleTick(Math.min(2 * input.pause, LAST_TICK));
+      return this.#stepOf(bank, effects);
     }
     if (input.type === 'finished' && input.server === this.#server)
       return this.#stepOf(input.client, input.server.finish(input.id, input.result));
-    const empty = this.#stepOf(this.context.party.bank, []);
+    const empty = this.#stepOf(bank, []);
     if (input.type !== 'progress') return empty;
     const { epoch, isLoss } = input;
     this.#saved.reached = Math.max(epoch, this.#saved.reached);
+    if (!isLoss) return { ...empty, mustSave: true };
     // If the log was rolled back, the counts probably were too.
-    if (isLoss) {
-      this.#discardCounts('log-lost');
-      this.#startServer();
-    }
-    return { ...empty, mustSave: true };
+    this.#discardCounts('log-lost');
+    this.#startServer();
+    return { ...this.#step({ type: 'figures', figures: this.#ownFigures }), mustSave: true };
+  }
+
+  #scheduleTick(pause: number): void {
+    if (this.#isTickPending || !this.#server?.isRefusing) return;
+    this.#isTickPending = true;
+    this.host.setTimer('tick', pause * this.context.party.manifest.parameters.delta, { type: 'tick', pause });
   }
 
   #stepOf(client: number, effects: readonly OprfEffect[]): ServerStep {
@@ -230,6 +290,7 @@ export class OprfServerHost {
   #report({ client, effects }: ServerStep): void {
     const { pool, emit } = this.context;
     const server = this.#server!;
+    this.#scheduleTick(FIRST_TICK);
     for (const effect of effects) {
       if (effect.type === 'dropped') emit({ type: 'refused', from: client, code: DROP_CODES[effect.reason] });
       if (effect.type !== 'job') continue;

@@ -11,14 +11,14 @@ export interface OprfOptions {
   readonly share: Uint8Array | null;
   /**
    * The folder for the files `counts` (the evaluations granted to each bank) and `witnesses` (the OPRF
-   * elements obtained). It must be **the same under every manifest** of this bank, and not a store's
+   * elements obtained, and the need). It must be **the same under every manifest** of this bank, and not a store's
    * directory.
    */
   readonly directory: string;
   /**
    * Whether this is the bank's first share of this OPRF key, so that no `counts` file is expected when the
    * store is first opened. The default is true at genesis. Under a successor manifest it is required if the
-   * file is missing; false then treats the counts as lost. A wrong `true` then grants all allowances again.
+   * file is missing; false then treats the counts as lost. A wrong `true` then fills all buckets again.
    */
   readonly isFirstShare?: boolean | undefined;
   /**
@@ -50,8 +50,8 @@ export type OprfEvent =
   /** A message was dropped. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string }
   /**
-   * This server's usage counts are lost. It grants nothing in this period and the next, and no allowance
-   * under this key.
+   * This server's usage counts are lost. It grants nothing in this period and the next, and then
+   * starts from empty buckets.
    */
   | { readonly type: 'counts-lost'; readonly reason: 'missing' | 'damaged' | 'old' | 'log-lost' }
   /** Only `kept` of the stored elements are usable. The others are requested again. */
@@ -67,11 +67,9 @@ export interface OprfWait {
   /** The names of the banks whose servers say that the budget is used up. */
   readonly refusedBy: readonly string[];
   /**
-   * The time at which the budget is renewed. Null if the servers refuse without saying that it is exhausted.
+   * The time at which the buckets next gain their daily floor. Null if the servers refuse without saying that it is exhausted.
    */
   readonly renewsAt: number | null;
-  /** The time of the renewal whose budget covers the last missing output; null if `renewsAt` is null. */
-  readonly completeAt: number | null;
 }
 
 /** The result of requesting the evaluations for one dataset. */
@@ -86,6 +84,8 @@ export interface OprfEvaluationResult {
 export interface OprfStatus {
   /** The evaluations that this bank's server has granted to each bank; empty without a key share. */
   readonly usage: readonly OprfUsage[];
+  /** The table size and this period's need that the server has accepted; zeros without a key share. */
+  readonly figures: { readonly tableSize: number; readonly need: number };
   /** Whether the usage counts under this key were lost. */
   readonly countsLost: boolean;
   /** The number of cached OPRF elements. */

@@ -43,12 +43,11 @@ function measureOprf({ single, labelled }: Scrape, { manifest: { oprf: terms }, 
   };
   const pending = progress ? progress.total - progress.done : 0;
   single('concordat_oprf_key_version', 'Version of the OPRF key.', terms.version);
-  single('concordat_oprf_budget', 'Evaluations for each bank in a period.', terms.budget);
-  single('concordat_oprf_period_seconds', 'Interval at which budgets are renewed.', terms.period);
-  single('concordat_oprf_allowance', 'Extra evaluations for each bank, once per key.', terms.allowance);
-  byClient('concordat_oprf_budget_used', "Evaluations granted from this period's budget.", 'used');
-  byClient('concordat_oprf_allowance_drawn', 'Evaluations granted from the allowance.', 'drawn');
-  byClient('concordat_oprf_evaluations_left', 'Evaluations still available in this period.', 'left');
+  single('concordat_oprf_table_size', 'Table size that the budgets follow.', status.figures.tableSize);
+  single('concordat_oprf_need', 'Need that the budgets follow in this period.', status.figures.need);
+  single('concordat_oprf_period_seconds', 'Interval at which budgets gain their floor.', terms.period);
+  byClient('concordat_oprf_budget_used', 'Evaluations granted in this period.', 'used');
+  byClient('concordat_oprf_evaluations_left', 'Evaluations available now.', 'left');
   byClient('concordat_oprf_evaluations_total', 'Evaluations granted under this key.', 'total');
   byClient('concordat_oprf_repeated_requests_total', 'Repeated requests, which are free.', 'repeated');
   byClient('concordat_oprf_refused_requests_total', 'Refused requests.', 'refused');
@@ -57,11 +56,6 @@ function measureOprf({ single, labelled }: Scrape, { manifest: { oprf: terms }, 
   single('concordat_oprf_outputs_cached', 'OPRF outputs that this bank has on disk.', status.cached);
   single('concordat_oprf_outputs_pending', 'OPRF outputs that this bank is requesting.', pending);
   single('concordat_oprf_waiting', '1 while this bank sits out because its budget is spent.', wait !== null);
-  single(
-    'concordat_oprf_complete_timestamp_seconds',
-    'Time of the renewal that should cover the last missing output, or 0.',
-    (wait?.completeAt ?? 0) / 1000,
-  );
 }
 
 /**

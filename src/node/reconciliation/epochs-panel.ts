@@ -1,11 +1,12 @@
 /** The sections of the operator page that show epochs, and the route for OPRF transcripts. */
 
+import { dailyGrantBound, guessBound } from '../../consortium/manifest/oprf-terms.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import { type Html, html } from '../../report/html/html.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
-import { counted, duration, grouped, perPeriod } from '../../report/text/numbers.js';
+import { counted, duration, grouped } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import { badge, fileButton, remark, table, time } from '../operator/components.js';
 import { type Monitor, PHASES, type ProgressPhase } from '../operator/monitor.js';
@@ -149,16 +150,21 @@ function oprfSection({ manifest, oprf }: EpochStatus): Html {
   const activity = progress
     ? html`<label>Requesting OPRF outputs: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
     : `This bank has ${counted(status.cached, 'OPRF output')} cached, and is requesting none.`;
-  const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
+  const rows = meters.map(({ bank, used, left, total, refused }) => ({
     cells: [
       html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,
-      ...[used, drawn].map(grouped),
+      grouped(used),
       left === 0 ? badge('odd', 'none') : grouped(left),
       ...[total, refused].map(grouped),
     ],
   }));
+  const { tableSize, need } = status.figures;
+  const guesses = guessBound(manifest.size, manifest.faults, dailyGrantBound(terms, tableSize, need));
+  const budget = `The budgets follow a table of ${counted(tableSize, 'record')}, whose changes took ${counted(need, 'evaluation')} in this period.`;
+  const estimate = `At these figures, ${counted(manifest.faults, 'Byzantine bank')} with a full budget could test about ${grouped(guesses)} guesses at other banks’ records in one period of ${grouped(terms.period)} s.`;
+  const summary = meters.length > 0 ? ` ${budget} ${estimate}` : '';
   const arithmetic = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
-  return html`<p>${activity}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`OPRF key version ${terms.version}. Each bank has a budget of ${grouped(terms.budget)} evaluations ${perPeriod(terms.period)}, and a one-time allowance of ${grouped(terms.allowance)}. Any evaluation may be a guess at another bank’s records.${arithmetic}`)}${callouts}`;
+  return html`<p>${activity}</p>${table('Evaluations that this node has granted', ['Granted to', ['In this period'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`OPRF key version ${terms.version}.${summary}${arithmetic}`)}${callouts}`;
 }
 
 /** Returns the number of keys that the protocol left undecided. */

@@ -1,13 +1,24 @@
 /** Checks the parts of a node's configuration that epochs need. */
 
-import { expectBaseStore } from '../../host/storage/base-store.js';
+import { join } from 'node:path';
+import { bucketCapacity, dailyFloor } from '../../consortium/manifest/oprf-terms.js';
+import { memoryBases } from '../../data/base/base-store.js';
+import { claimsOf } from '../../data/base/claims.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { expectBaseStore, isMarkedDamaged, openBaseStore } from '../../host/storage/base-store.js';
+import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
+import { grouped, perPeriod } from '../../report/text/numbers.js';
+import { existsSync, statSync } from '../../system/files.js';
+import { wallTime } from '../../system/time.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
+import type { OprfFolder } from '../oprf/context.js';
+import { countMissingElements } from '../oprf/element-file.js';
+import { readOwnTokens } from '../oprf/server-host.js';
 import { storeFolder } from '../service/config.js';
 import { readRecords } from '../service/data-source.js';
 import { type Inspection, isAbsent, isUsable, trialRead } from '../service/inspection.js';
 import type { JobContext, MainJob } from '../service/job.js';
-import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { ReconciliationJob } from './job.js';
@@ -45,27 +56,64 @@ function checkHasWork({ checked, options: { records, embedded } }: Inspection): 
   if (epochs?.cron || epochs?.follow.length) checked.report('epochs', 'has no effect without data');
 }
 
-/**
- * Returns a warning if the first epoch under a new OPRF key needs more evaluations for this many records than
- * the allowance and one period's budget grant. Otherwise returns null.
- */
-function firstEpochShortfall(
-  { manifest, previous }: ConsortiumConfiguration,
-  records: number,
-): string | null {
-  const { oprf } = manifest;
-  if (!oprf || previous?.manifest.oprf?.version === oprf.version) return null;
-  const needed = oprfCost(2 * records);
-  const granted = oprf.allowance + oprf.budget;
-  if (needed <= granted) return null;
-  const periods = Math.ceil((needed - granted) / oprf.budget);
-  return `its ${records} records take ${needed} OPRF evaluations and the manifest grants ${granted}, so this bank would join only after ${periods} renewals of the budget: check that this is the right export, or agree on a manifest with "records" of ${records} or more`;
+/** Returns the OPRF evaluations that an export takes, and the size of the sealed table in the store at `path`. */
+async function measureExport(folder: OprfFolder, path: string, dataset: Dataset) {
+  const hasStore = existsSync(path) && statSync(path).size > 0 && !isMarkedDamaged(path);
+  const store = hasStore ? openBaseStore(path, folder.manifest, { readOnly: true }) : null;
+  try {
+    const base = (store ?? memoryBases(folder.manifest)).latest;
+    const needed = oprfCost(await countMissingElements(folder, claimsOf(base, dataset)));
+    return { needed, sealedRows: base.summary.rows };
+  } finally {
+    store?.close();
+  }
 }
 
-async function checkRuntimeInputs({ checked, consortium, epoch }: Inspection): Promise<void> {
+/**
+ * Compares an export with the OPRF evaluations that the bank can obtain. The other banks' exports are unknown here,
+ * so only the manifest's ceiling makes a shortfall a problem. A dependence on those exports is a notice.
+ */
+async function checkOprfBudget(
+  { checked, consortium, options }: Inspection,
+  dataset: Dataset,
+): Promise<void> {
+  const { directory, bank } = checked.valid;
+  if (!consortium?.manifest.oprf || !directory || !isUsable(checked, 'directory')) return;
+  const { manifest } = consortium;
+  if (!bank || manifest.indexOf(bank) < 0) return;
+  const { minTableSize, maxDailyGain, period } = consortium.manifest.oprf;
+  const folder = { fs: nodeFileSystem, name: bank, directory: join(directory, 'oprf'), manifest };
+  const bases = basesPath(storeFolder(directory, tableEpochOf(consortium)));
+  const { needed, sealedRows } = await measureExport(folder, bases, dataset);
+  const tableSize = Math.max(sealedRows, minTableSize);
+  const capacity = bucketCapacity(tableSize);
+  const saved = (await readOwnTokens(folder, Math.floor(wallTime()))) ?? capacity;
+  const growth = Math.max(0, bucketCapacity(dataset.size) - capacity);
+  const takes = `the export takes ${grouped(needed)} OPRF evaluations`;
+  const obtainable = saved + growth + (maxDailyGain ?? needed);
+  const alone = Math.min(saved, capacity);
+  if (needed > obtainable) {
+    checked.report(
+      'data.source',
+      `${takes}, and this bank can obtain at most ${grouped(obtainable)} in this period: check that the export is right; then wait, or agree on a manifest with a higher "oprfMaxDailyGain"`,
+    );
+  } else if (needed > alone) {
+    const floor = Math.min(dailyFloor(tableSize), maxDailyGain ?? Number.POSITIVE_INFINITY);
+    const otherwise =
+      sealedRows === 0
+        ? 'If their tables are smaller, agree on "oprfMinTableSize"'
+        : `Otherwise it has about ${grouped(alone)}, gains ${grouped(floor)} ${perPeriod(period)}, and skips epochs meanwhile`;
+    options.onNotice?.(
+      `${takes}, which this bank obtains once the other banks' exports take as many. ${otherwise}`,
+    );
+  }
+}
+
+async function checkRuntimeInputs(inspection: Inspection): Promise<void> {
+  const { checked, consortium, epoch } = inspection;
   if (!consortium) return;
   const { data, directory } = checked.valid;
-  const { manifest, chain } = consortium;
+  const { manifest } = consortium;
   if (directory && isUsable(checked, 'directory')) {
     const bases = basesPath(storeFolder(directory, tableEpochOf(consortium)));
     await checked.check('directory', () => expectBaseStore(bases, manifest));
@@ -75,6 +123,5 @@ async function checkRuntimeInputs({ checked, consortium, epoch }: Inspection): P
   if (data.publication)
     await checked.check('data.publication', () => new PostgresFeed(settings, manifest.schema).check());
   const reading = await checked.check('data.source', () => readRecords(settings, manifest, epoch, onBadRow));
-  const shortfall = reading && epoch === chain.epoch && firstEpochShortfall(consortium, reading.dataset.size);
-  if (shortfall) checked.report('data.source', shortfall);
+  if (reading) await checked.check('directory', () => checkOprfBudget(inspection, reading.dataset));
 }

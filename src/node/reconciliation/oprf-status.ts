@@ -48,18 +48,17 @@ const REREAD_MS = 5000;
 
 /** The consequence of lost OPRF usage counters, and the advice to the operator. */
 export const COUNTS_LOST_ADVICE =
-  'this bank grants no evaluations in that period and the next, and no allowance under this OPRF key; do not restore a backup. If a bank then lacks OPRF outputs, agree on a higher budget or a new key';
+  'this bank grants no evaluations in that period and the next, and then starts from empty budgets; do not restore a backup. If a bank then lacks OPRF outputs, agree on a new key';
 
 const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
 
 /** Describes for the operator how many OPRF outputs are missing, who refuses them, and what to do. */
-export function describeWait({ lacking, refusedBy, renewsAt, completeAt }: OprfWait): string {
+export function describeWait({ lacking, refusedBy, renewsAt }: OprfWait): string {
   const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
   if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
-  const rest = completeAt === renewsAt ? 'covers them' : `covers the last of them at ${timeText(completeAt)}`;
   const remedy =
-    'check that the export is right; then wait, or agree on a manifest with a higher "oprfBudget"';
-  return `${missing}; its budget is renewed at ${timeText(renewsAt)}, and ${rest}. Refused by ${refusedBy.join(', ')}: ${remedy}`;
+    'check that the export is right and that those banks have read theirs; then wait, or agree on a manifest with a higher "oprfMinTableSize" (or "oprfMaxDailyGain", if it has one)';
+  return `${missing}; its budget grows when other banks read as many changes, and at ${timeText(renewsAt)}. Refused by ${refusedBy.join(', ')}: ${remedy}`;
 }
 
 /**
@@ -203,7 +202,6 @@ export class OprfStatusTracker {
           lacking: event.lacking,
           refusedBy: event.refusedBy,
           renewsAt: timeText(event.renewsAt),
-          completeAt: timeText(event.completeAt),
           reason: `this bank takes no part in epochs: ${describeWait(event)}`,
         });
         this.dependencies.wake();

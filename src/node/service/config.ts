@@ -199,8 +199,6 @@ export const formatProblem = ({ file, line, column, member, reason }: ConfigProb
 
 /** The former names of members, with their current names. */
 const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
-  ['tagBudget', 'oprfBudget'],
-  ['tagAllowance', 'oprfAllowance'],
   ['tagPeriod', 'oprfPeriod'],
   ['tagAhead', 'oprfPrefetch'],
   ['taggingMs', 'oprfWaitMs'],

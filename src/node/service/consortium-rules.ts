@@ -11,15 +11,14 @@ import type { Succession } from './reconfiguration.js';
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
   readonly profile?: Profile | undefined;
-  readonly records?: number | undefined;
   readonly name?: string | undefined;
   readonly faults?: number | undefined;
   readonly delta?: number | undefined;
   readonly statistics?: StatisticsMode | undefined;
   readonly maxDifferences?: number | undefined;
   readonly disclosureRateLimit?: number | undefined;
-  readonly oprfBudget?: number | undefined;
-  readonly oprfAllowance?: number | undefined;
+  readonly oprfMinTableSize?: number | undefined;
+  readonly oprfMaxDailyGain?: number | undefined;
   readonly oprfPeriod?: number | undefined;
   readonly proofs?: ProofsMode | undefined;
   readonly ceremony?: string | undefined;

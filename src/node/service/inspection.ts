@@ -15,6 +15,8 @@ export interface InspectOptions {
    * upcoming manifests.
    */
   readonly thorough?: boolean;
+  /** Receives each finding of a thorough check that is a problem only if other banks differ from this one. */
+  readonly onNotice?: (notice: string) => void;
   /** Whether the node is about to run. A removed bank may then have to finish its work under the previous manifest. */
   readonly isStarting?: boolean;
   /** The state of the write-ahead log as given by `--log`. Without it, a log must exist. */

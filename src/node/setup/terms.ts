@@ -2,19 +2,14 @@
 // each setting as the user wrote it: as an option or as a JSON member.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
+import { type OprfLimits, oprfLimitsOf } from '../../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
   type Profile,
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
-import {
-  DEFAULT_PROFILE,
-  expectNoHashPartition,
-  oprfLimitsFor,
-  profileFault,
-} from '../../consortium/manifest/profile.js';
+import { DEFAULT_PROFILE, expectNoHashPartition, profileFault } from '../../consortium/manifest/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
@@ -120,27 +115,24 @@ function parametersOf(
 
 /**
  * Returns the OPRF limits, or undefined under the `shared` profile. Each is taken from its own setting, else
- * derived from `records`, else inherited from the manifest in force.
+ * inherited from the manifest in force.
  */
 function oprfLimits(
-  { records, oprfBudget, oprfAllowance, oprfPeriod }: Settings,
+  { oprfMinTableSize, oprfMaxDailyGain, oprfPeriod }: Settings,
   profile: Profile,
   { predecessor, spell }: NewConsortium,
 ): OprfLimits | undefined {
   if (profile === 'shared') {
-    if ((oprfBudget ?? oprfAllowance ?? oprfPeriod) === undefined) return undefined;
+    if ((oprfMinTableSize ?? oprfMaxDailyGain ?? oprfPeriod) === undefined) return undefined;
     usageError(
-      `${spell('oprfBudget')}, ${spell('oprfAllowance')} and ${spell('oprfPeriod')} require ${spell('profile', 'private')}`,
+      `${spell('oprfMinTableSize')}, ${spell('oprfMaxDailyGain')} and ${spell('oprfPeriod')} require ${spell('profile', 'private')}`,
     );
   }
-  const defaults = records === undefined ? predecessor?.oprf : oprfLimitsFor(records);
-  const budget = oprfBudget ?? defaults?.budget;
-  const allowance = oprfAllowance ?? defaults?.allowance;
-  if (budget === undefined || allowance === undefined)
-    usageError(
-      `the private profile needs ${spell('records')}, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose ${spell('profile', 'shared')}`,
-    );
-  return { budget, allowance, period: oprfPeriod ?? predecessor?.oprf?.period };
+  return oprfLimitsOf({
+    minTableSize: oprfMinTableSize ?? predecessor?.oprf?.minTableSize,
+    maxDailyGain: oprfMaxDailyGain ?? predecessor?.oprf?.maxDailyGain,
+    period: oprfPeriod ?? predecessor?.oprf?.period,
+  });
 }
 
 function expectProofSettings(

@@ -23,8 +23,8 @@ export const LOG_RULES: ConsortiumRules = {
   takesRecords: false,
   takesPartitions: false,
   needsRecords: () => false,
-  expectSettings({ name, profile, records }, { spell }) {
-    if (name === undefined || profile === 'private' || records !== undefined)
+  expectSettings({ name, profile, oprfMinTableSize }, { spell }) {
+    if (name === undefined || profile === 'private' || oprfMinTableSize !== undefined)
       usageError(
         `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
       );

@@ -66,7 +66,6 @@ beforeAll(async () => {
   const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
   folder.write('consortium.json', {
     schema: 'schema.json',
-    records: 100,
     banks,
     epochs: { gatherMs: 600_000 },
   });

@@ -112,10 +112,8 @@ describe('the setup in the guide', () => {
 
   it.each([
     ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
-    ['manifest --schema schema.json *.pub.json', 'needs --records'],
-    ['manifest --schema schema.json --oprf-budget 5 *.pub.json', 'needs --records'],
     [
-      'manifest --schema schema.json --profile shared --oprf-budget 5 *.pub.json',
+      'manifest --schema schema.json --profile shared --oprf-max-daily-gain 5 *.pub.json',
       'require --profile private',
     ],
     [
@@ -123,7 +121,7 @@ describe('the setup in the guide', () => {
       'a successor of a private',
     ],
     ['manifest --schema schema.json --new-key *.pub.json', 'requires --succeeds'],
-    ['manifest --oprf-budget 5 manifest.proposal.json', 'fixed in the proposal'],
+    ['manifest --oprf-max-daily-gain 5 manifest.proposal.json', 'fixed in the proposal'],
     ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
     ['keygen --id x --lost-share', 'requires --succeeds'],
     [SETUP[2], 'signed already'],

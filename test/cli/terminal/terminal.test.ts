@@ -211,7 +211,7 @@ describe('text of others', () => {
       'SCHEMA_INVALID',
       'DATASET_DUPLICATE_KEY',
       'DIALECT_INVALID',
-      'PROFILE_RECORDS_MISSING',
+      'PROFILE_INVALID',
       'SQLITE_PACKAGE_MISSING',
       'TEMPORAL_PACKAGE_MISSING',
     ])

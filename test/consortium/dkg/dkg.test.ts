@@ -37,7 +37,7 @@ const all = [...'defgabc'].map((id, i) => {
   return { id, secrets, oneTime: filled(100 + i), share: null };
 });
 const four = all.slice(0, 4);
-const limits = { budget: 10, allowance: 100 };
+const limits = { maxDailyGain: 10, minTableSize: 100 };
 const banks = four.map((bank) => ({
   ...setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
   keyOffer: createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
@@ -105,7 +105,7 @@ describe('the OPRF key', () => {
     expect([made.terms.version, giveKey(made.shares, 0, 1, 2)]).toEqual([2, false]);
   });
 
-  it.each(['version', 'budget', 'allowance'])(
+  it.each(['version', 'maxDailyGain', 'minTableSize'])(
     'has its %s under the digests of proposal and manifest',
     (name) => {
       const other = { oprf: { ...body.oprf!, [name]: 2 } };

@@ -39,9 +39,7 @@ describe('a consortium without a table', () => {
   });
 
   it('cannot have the private profile, which would protect nothing', () => {
-    expect(() => proposeManifest({ ...terms, profile: 'private', records: 10 }, suite.bls)).toThrow(
-      /needs its schema/,
-    );
+    expect(() => proposeManifest({ ...terms, profile: 'private' }, suite.bls)).toThrow(/needs its schema/);
   });
 
   it('has exactly one encoding', () => {
@@ -49,7 +47,7 @@ describe('a consortium without a table', () => {
     expect(() => decode(optionalSchemaCodec, other)).toThrow(/schema/);
   });
 
-  it.each([{}, { name: 'x', records: 10 }, { name: 'x', profile: 'private' as const }])(
+  it.each([{}, { name: 'x', oprfMinTableSize: 10 }, { name: 'x', profile: 'private' as const }])(
     'is not made by mistake from the settings %o, whose schema was forgotten',
     (settings) => {
       const context = { schema: NO_TABLE, banks: terms.banks, spell: (name: string) => name };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createDkgOffer } from '../../../src/consortium/dkg/offer.js';
-import { oprfLimitsFor, privacyNotice } from '../../../src/consortium/manifest/profile.js';
+import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
+import { privacyNotice } from '../../../src/consortium/manifest/profile.js';
 import {
   keySharingOf,
   type ManifestProposalOptions,
@@ -37,24 +38,24 @@ const propose = (options: Partial<ManifestProposalOptions>) =>
 
 describe('a proposal', () => {
   it('is private and opens no statistics by default', () =>
-    expect(propose({ records: 1000, parameters: { delta: 5 } })).toMatchObject({
+    expect(propose({ parameters: { delta: 5 } })).toMatchObject({
       profile: 'private',
       parameters: { delta: 5, statistics: 'none' },
-      oprf: { version: 1, budget: 50, allowance: 2100 },
+      oprf: { version: 1, minTableSize: 0, maxDailyGain: null },
     }));
 
   it('opens totals by default under shared', () =>
     expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('on'));
 
   it.each([
-    ['PROFILE_RECORDS_MISSING', { banks: withoutOffers }],
-    ['PROFILE_RECORDS_INVALID', { records: 0 }],
-    ['PROFILE_RECORDS_INVALID', { records: 1.5 }],
-    ['PROFILE_PROTECTS_NOTHING', { records: 9, faults: 0 }],
-    ['PROFILE_HASH_PARTITION', { records: 9, schema: partition(schema, 2)[0]! }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, maxDailyGain: 0 } }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, minTableSize: 1.5 } }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, minTableSize: 1_000_000_001 } }],
+    ['PROFILE_PROTECTS_NOTHING', { faults: 0 }],
+    ['PROFILE_HASH_PARTITION', { schema: partition(schema, 2)[0]! }],
     ['PROFILE_INVALID', { profile: 'open' as never }],
-    ['PROFILE_INVALID', { profile: 'shared' as const, oprf: { version: 1, budget: 1, allowance: 1 } }],
-    ['OPRF_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
+    ['PROFILE_INVALID', { profile: 'shared' as const, oprf: { version: 1 } }],
+    ['OPRF_KEY_OFFER_INVALID', { banks: withoutOffers }],
   ])('is refused with %s rather than made shared', (code, options) =>
     expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
   );
@@ -62,7 +63,7 @@ describe('a proposal', () => {
   it('with hash partitions gets no dealing under private, and no manifest', () => {
     const hashed = partition(schema, 2)[0]!;
     const refusal = expect.objectContaining({ detail: { code: 'PROFILE_HASH_PARTITION', partitions: 2 } });
-    const proposal = { ...propose({ records: 9, schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
+    const proposal = { ...propose({ schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
     expect(() => keySharingOf(proposal, [])).toThrow(refusal);
     const consortium = {
       name: 'x',
@@ -72,7 +73,7 @@ describe('a proposal', () => {
       suite,
       random: new Random(1),
     };
-    expect(() => createConsortium({ ...consortium, oprf: { budget: 1, allowance: 0 } })).toThrow(refusal);
+    expect(() => createConsortium({ ...consortium, oprf: {} })).toThrow(refusal);
     expect(propose({ profile: 'shared', schema: hashed, banks: withoutOffers }).schema).toBe(hashed);
   });
 
@@ -86,23 +87,23 @@ describe('a proposal', () => {
 
 it('no manifest is private with f = 0', () => {
   const options = { name: 'x', ids: ['a'], faults: 0, schema, suite, random: new Random(1) };
-  expect(() => createConsortium({ ...options, oprf: oprfLimitsFor(1) })).toThrow(
+  expect(() => createConsortium({ ...options, oprf: {} })).toThrow(
     /manifest refused: private protects nothing/,
   );
 });
 
 it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
-  'the allowance for %i records covers them all and fits a manifest',
+  'a full bucket for %i records covers them all and fits into 32 bits',
   (records) => {
-    const { allowance } = oprfLimitsFor(records);
-    expect(allowance).toBeGreaterThanOrEqual(oprfCost(2 * records));
-    expect(allowance).toBeLessThan(2 ** 32);
+    const capacity = bucketCapacity(records);
+    expect(capacity).toBeGreaterThanOrEqual(oprfCost(2 * records));
+    expect(capacity).toBeLessThan(2 ** 32);
   },
 );
 
 describe('the privacy notice', () => {
   const shared = { banks: Array(7).fill(0), faults: 2, schema, parameters: { statistics: 'none' } } as const;
-  const hidden = { ...shared, oprf: { budget: 3000, allowance: 30, period: 3600 } };
+  const hidden = { ...shared, oprf: { minTableSize: 3000, period: 3600 } };
 
   it('has five lines, and never presents the rate limit as a bound', () => {
     for (const terms of [shared, hidden]) {
@@ -118,7 +119,12 @@ describe('the privacy notice', () => {
 
   it('states the thresholds and the guess bound of these terms under private', () =>
     expect(privacyNotice(hidden).join()).toMatch(
-      /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can test 10,000 guesses every 3,600 s, and 100 more/,
+      /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can save up for 21,500 guesses in 3,600 s, or about 32,000 if every.*plant records.*without a ceiling/,
+    ));
+
+  it('states what a ceiling leaves to planted records', () =>
+    expect(privacyNotice({ ...hidden, oprf: { maxDailyGain: 900 } })[1]).toMatch(
+      /With 1,000 records.*up to 10,000 guesses in one day/,
     ));
 
   it('says that a leader reads a record of two banks, but only where it can', () => {

@@ -7,6 +7,33 @@
  */
 export const oprfNode = [
   {
+    name: 'oprf-node-recounts-need',
+    fault: 'counts a digest as need each time that it is read',
+    guarantee: 'rereading an export buys guesses',
+    edits: [{ file: 'node/oprf/element-file.ts', find: '!this.#counted.has(each)', replace: 'true' }],
+    campaign: 'oprf-node',
+    attack: 'a digest counts',
+    alarm: /^budget:/,
+  },
+  {
+    name: 'oprf-node-compacts-need-away',
+    fault: 'forgets the counted digests when it rewrites its file',
+    guarantee: 'a restart buys guesses',
+    edits: [{ file: 'node/oprf/element-file.ts', find: '[...this.#counted]', replace: '[]' }],
+    campaign: 'oprf-node',
+    attack: 'a digest counts',
+    alarm: /^budget:/,
+  },
+  {
+    name: 'oprf-node-never-polls',
+    fault: 'does not ask for lost announcements',
+    guarantee: 'an honest bank waits although the others have its need',
+    edits: [{ file: 'node/oprf/server-host.ts', find: 'this.#server?.tick() ?? []', replace: '[]' }],
+    campaign: 'oprf-node',
+    attack: 'lost announcements',
+    alarm: /^termination:/,
+  },
+  {
     name: 'oprf-node-counts-unwritten',
     fault: 'keeps its counts in memory only',
     guarantee: 'a restart refills budgets',
@@ -22,8 +49,8 @@ export const oprfNode = [
     edits: [
       {
         file: 'node/oprf/server-host.ts',
-        find: 'this.#server?.advance(this.context.now()); return this.#stepOf',
-        replace: 'return this.#stepOf',
+        find: 'this.#server?.advance(this.context.now()); if (input',
+        replace: 'if (input',
       },
       {
         file: 'node/oprf/server-host.ts',
@@ -104,7 +131,7 @@ export const oprfNode = [
   {
     name: 'oprf-node-old-counts',
     fault: 'does not check its counts against the log',
-    guarantee: 'a backup refills the allowance',
+    guarantee: 'a backup refills the buckets',
     edits: [{ file: 'node/oprf/server-host.ts', find: 'found.reached < epoch', replace: 'false' }],
     campaign: 'oprf-node',
     attack: 'lost counts',
@@ -166,7 +193,7 @@ export const oprfNode = [
   {
     name: 'oprf-node-any-schema',
     fault: 'requests evaluations for records of any schema',
-    guarantee: "an operator's mistake costs the allowance",
+    guarantee: "an operator's mistake costs the budget",
     edits: [
       {
         file: 'node/oprf/host.ts',
@@ -209,7 +236,7 @@ export const oprfNode = [
     edits: [
       {
         file: 'node/oprf/element-file.ts',
-        find: 'file.size > ROW_BYTES * (this.cache.size + SLACK)',
+        find: 'file.size > ROW_BYTES * (this.cache.size + SLACK) + 2 * fingerprintBytes',
         replace: 'false',
       },
     ],

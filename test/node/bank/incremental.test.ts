@@ -47,7 +47,7 @@ async function configure(profile: 'shared' | 'private', changes: object = {}) {
     keys: KEYS.map((each) => keysFrom(suite.bls, each.secrets)),
     random: new Random(1),
     parameters: { delta: 1000 },
-    ...(profile === 'private' && { oprf: { budget: 100, allowance: 100 } }),
+    ...(profile === 'private' && { oprf: {} }),
   });
   for (const [i, bank] of BANKS.entries()) {
     if (shares) writeShare(world.at(`${bank}/shares`), manifest.oprf!, bank, shares[i]!, secrets[i]!);

@@ -95,7 +95,7 @@ it(
 );
 
 it('a private table is kept while its OPRF key is, and its store is deleted afterwards', SLOW, async () => {
-  const oprf = { budget: 200, allowance: 200 };
+  const oprf = {};
   const cluster = new TableCluster({ suite, oprf, config: { keepResults: 1 } });
   await cluster.start();
   await cluster.seal(0);

@@ -102,7 +102,7 @@ describe('an embedded bank', () => {
       keys: KEYS.map((each) => keysFrom(suite.bls, each.secrets)),
       random: new Random(1),
       parameters: { delta: 1000 },
-      oprf: { budget: 100, allowance: 100 },
+      oprf: {},
     });
     for (const [i, bank] of BANKS.entries()) {
       writeShare(world.at(`${bank}/shares`), manifest.oprf!, bank, shares![i]!, secrets[i]!);

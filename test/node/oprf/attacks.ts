@@ -49,7 +49,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(await harness.evaluate(datasetOf(3)), { end: 'done', obtained: 6 }, 'service: no outputs');
     await harness.open(1, { share: null });
     await harness.open(1);
-    same(await harness.left(), 13, 'budget: a restart refilled it');
+    same(await harness.left(), 14, 'budget: a restart refilled it');
     const senders = new Set<number>();
     harness.passes = (from) => Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
@@ -67,7 +67,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     );
   },
 
-  async 'lost counts grant nothing for two periods, and no allowance'(harness) {
+  async 'lost counts grant nothing for two periods, and restart empty'(harness) {
     await harness.openAll();
     const old = harness.disks[1]!.content(COUNTS);
     const losses = {
@@ -104,6 +104,35 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same((await harness.hosts[0]!.status()).cached, 21, 'termination: the clock renewed nothing');
   },
 
+  async 'a digest counts as need once, through other exports, compaction and restarts'(harness) {
+    const needAfter = async (dataset: Dataset) => {
+      await harness.open(0);
+      await harness.evaluate(dataset, 100);
+      return (await harness.hosts[0]!.status()).figures.need;
+    };
+    same(
+      [await needAfter(datasetOf(3)), await needAfter(datasetOf(3)), await needAfter(datasetOf(3, 1n))],
+      [7, 7, 11],
+      'budget: an export counted twice',
+    );
+    // Damage to the last record, a batch, makes the next start rewrite the file.
+    harness.damage(0, ELEMENTS);
+    await harness.openAll();
+    same(await needAfter(datasetOf(3)), 11, 'budget: an earlier export counted again');
+    same(await needAfter(datasetOf(4)), 14, 'budget: evaluated records counted again');
+  },
+
+  async 'lost announcements are repeated, and a brief shortage alarms nobody'(harness) {
+    await harness.openAll();
+    const first = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(12)));
+    same(await harness.within(first, 1000), null, 'budget: one bank alone set the table size');
+    same(harness.eventsOf(0, 'waiting'), [], 'silence: the first bank to read its export is alarmed');
+    harness.passes = (from) => from !== 1;
+    await harness.within(harness.hosts[1]!.evaluate(wholeClaims(datasetOf(12))), 100);
+    harness.passes = () => true;
+    same((await harness.within(first))?.obtained, 24, 'termination: a lost announcement stops a bank');
+  },
+
   async 'a bank with amnesia takes its counts for lost'(harness) {
     await harness.openAll();
     harness.banks[1]!.hasAmnesia = true;
@@ -130,7 +159,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.openAll();
     same(
       [await harness.left(), (await harness.evaluate(datasetOf(7)))?.obtained],
-      [15, 0],
+      [16, 0],
       'budget: a refresh refilled it',
     );
     same(harness.eventsOf(2, 'counts-lost').length, 1, 'budget: a successor without counts began anew');
@@ -155,14 +184,14 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     harness.passes = (_, to) => to !== 0;
     same(
       [await harness.evaluate(datasetOf(3), 100), await harness.left()],
-      [null, 13],
+      [null, 14],
       'service: nothing was paid',
     );
     harness.passes = () => true;
     await harness.openAll();
     same(
       [(await harness.evaluate(datasetOf(4)))?.obtained, await harness.left()],
-      [8, 10],
+      [8, 11],
       'waste: a batch was paid for twice',
     );
     harness.damage(0, ELEMENTS);
@@ -200,7 +229,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.pass(20_000);
     same(
       harness.eventsOf(0, 'waiting'),
-      [{ type: 'waiting', lacking: 4, refusedBy: ['b'], renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD }],
+      [{ type: 'waiting', lacking: 4, refusedBy: ['b'], renewsAt: 2 * PERIOD }],
       'silence: one silent bank hides that it waits',
     );
     same((await waiting).end, 'superseded', 'termination: the first dataset still waits');
@@ -221,7 +250,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       const evaluation = blindEvaluate(nobleRistretto, decodeScalar(oprf.share!), part);
       const answer = signOprfMessage(
         { manifest, secrets, identity: suite.identity },
-        { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },
+        { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), used: 0, left: 1 },
       );
       transport.send(from, answer);
     });
@@ -305,17 +334,24 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(fs.content(ELEMENTS).length < 1 << 20, true, 'memory: the file grows without an output');
   },
 
-  async 'a day on which all banks exceed their budget delays the epoch, and no more'(harness) {
+  async 'a day on which all banks exceed the ceiling delays the epoch, and no more'(harness) {
     const bare = { ...harness.machine(0), oprf: undefined };
     same(await endOf(Node.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
     const nodes = await openNodes(harness);
+    await harness.within(
+      Promise.all(nodes.map((node) => node.oprf!.evaluate(wholeClaims(datasetOf(17, 1n))))),
+    );
     const sealing = Promise.all(nodes.map((node) => node.reconcile(datasetOf(17))));
-    same(await harness.within(sealing, 2 * PERIOD - 1), null, 'budget: an epoch began without all outputs');
+    same(
+      await harness.within(sealing, 2 * PERIOD - harness.now - 1),
+      null,
+      'budget: an epoch began without all outputs',
+    );
     same(
       harness.eventsOf(0, 'waiting').filter(({ refusedBy }) => refusedBy.length === ALL.length),
       [
-        { type: 'waiting', lacking: 14, refusedBy: [...'abcd'], renewsAt: PERIOD, completeAt: 2 * PERIOD },
-        { type: 'waiting', lacking: 4, refusedBy: [...'abcd'], renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD },
+        { type: 'waiting', lacking: 16, refusedBy: [...'abcd'], renewsAt: PERIOD },
+        { type: 'waiting', lacking: 6, refusedBy: [...'abcd'], renewsAt: 2 * PERIOD },
       ],
       'termination: it does not come closer with each period',
     );
@@ -327,7 +363,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       ALL.map(() => [ALL, 17]),
       'termination: the chain has halted',
     );
-    same((await nodes[1]!.oprf!.status()).usage[0]!.total, 35, 'waste: waiting cost evaluations');
+    same((await nodes[1]!.oprf!.status()).usage[0]!.total, 35 + 18, 'waste: waiting cost evaluations');
   },
 
   async 'one short bank serves the others, follows their seal, and joins later'(harness) {

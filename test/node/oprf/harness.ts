@@ -22,13 +22,13 @@ const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['
 /** The budget period, in milliseconds. */
 export const PERIOD = 3_600_000;
 
-/** With 10 evaluations a period, and 10 more. */
+/** A bucket holds 21 tokens while tables are small, and gains 10 a period. */
 export const found = (before?: Consortium, newKey = false): Consortium =>
   createConsortium({
     ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
-    oprf: { budget: 10, allowance: 10, period: PERIOD / 1000 },
+    oprf: { minTableSize: 10, maxDailyGain: 10, period: PERIOD / 1000 },
   });
 export const FOUNDED = found();
 

@@ -36,12 +36,12 @@ const countAt = ({ board }: StartBarrier, ...stages: BarrierStage[]): number =>
   board.banksWith(0, ({ stage }) => stages.includes(stage)).length;
 
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
-const found = (before?: Consortium, newKey = false, allowance = 2) =>
+const found = (before?: Consortium, newKey = false, minTableSize = 0) =>
   createConsortium({
     ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { delta: 1000 },
-    oprf: { budget: 4, allowance },
+    oprf: { maxDailyGain: 10, minTableSize },
   });
 const first = found();
 const { manifest } = first;
@@ -86,7 +86,6 @@ describe('nodes under the private profile', () => {
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'OPRF outputs complete');
 
-    // Three evaluations are left, which one record more takes.
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
     // All banks keep evaluating until each has seen that. Bank a continues until the others, a quorum with no gather
     // time, have decided whether to wait.
@@ -147,14 +146,19 @@ describe('nodes under the private profile', () => {
 
   describe('that exceed their budget', () => {
     const DAY = 86_400_000;
-    /** Starts four nodes at noon, with four records at these banks and one at the others. Returns what moves the clock by a day. */
+    /** Returns an export of nine records. They take 19 evaluations, and the smallest bucket holds 16. */
+    const nineOf = (value: string) => `k,v\n${[...'123456789'].map((k) => `${k},${value}\n`).join('')}`;
+    /** Starts four nodes at noon, with nine records at these banks and one at the others. Returns what moves the clock by a day. */
     async function startWithShort(short: readonly string[]) {
       const real = Date.now;
       let offset = DAY / 2 - (real() % DAY);
       vi.spyOn(Date, 'now').mockImplementation(() => real() + offset);
-      // Timers do not jump with the clock, so the long ones are cut: the pause before asking again, and the wait before a bank
+      // Timers do not jump with the clock, so the long ones are cut: the pauses before reporting and asking again, and the wait before a bank
       // takes the seal of an epoch that it has not begun.
-      const cut = new Map([[300_000, 300]]);
+      const cut = new Map([
+        [300_000, 300],
+        [10_000, 300],
+      ]);
       if (short.length === 1) cut.set(gracePeriodOf(manifest), 1000);
       const clock: Clock = { after: (delay, ring) => nodeClock.after(cut.get(delay) ?? delay, ring) };
       const { open } = Node;
@@ -162,9 +166,9 @@ describe('nodes under the private profile', () => {
       await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0 } });
       install(first, 'manifest.json');
       for (const bank of BANKS)
-        world.write(`${bank}/data.csv`, short.includes(bank) ? 'k,v\n1,x\n2,x\n3,x\n4,x\n' : 'k,v\n1,x\n');
+        world.write(`${bank}/data.csv`, short.includes(bank) ? nineOf('x') : 'k,v\n1,x\n');
       await world.start(BANKS, { log: 'new' });
-      await world.said(short, 'OPRF outputs missing');
+      await world.said(short, short.length === 1 ? 'OPRF outputs missing' : 'OPRF outputs complete');
       return () => {
         offset += DAY;
       };
@@ -175,54 +179,69 @@ describe('nodes under the private profile', () => {
       const stages = vi.spyOn(StartBarrier.prototype, 'step').mock.contexts as StartBarrier[];
       const nextDay = await startWithShort(BANKS);
       const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
+      // The first export has emptied the buckets, and the ceiling lets them gain no more today.
+      for (const bank of BANKS) world.write(`${bank}/data.csv`, nineOf('yy'));
       world.request(BANKS);
       await until(() => stages.some((barrier) => countAt(barrier, 'out-of-budget') === 4));
-      expect(world.lines.find(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
-        lacking: 2,
+      expect(world.lines.findLast(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
+        lacking: 9,
         renewsAt: midnight,
-        completeAt: midnight,
       });
-      const sentence = `it lacks 2 OPRF outputs; its budget is renewed at ${midnight}, and covers them`;
+      const sentence = `it lacks 9 OPRF outputs; its budget grows when other banks read as many changes, and at ${midnight}`;
       await until(() => monitorOf('a').status().notReadyReason!.includes('a, b, c, d'));
       expect(monitorOf('a').status().notReadyReason).toBe(
-        `${sentence}. Refused by a, b, c, d: check that the export is right; then wait, or agree on a manifest with a higher "oprfBudget"`,
+        `${sentence}. Refused by a, b, c, d: check that the export is right and that those banks have read theirs; then wait, or agree on a manifest with a higher "oprfMinTableSize" (or "oprfMaxDailyGain", if it has one)`,
       );
       expect(await world.pageOf('a')).toContain(
         `takes no part in epochs: ${sentence}. Refused by a, b, c, d: check`,
       );
+      // A full bucket of 19 and the ceiling of 10, at 1.5 guesses for each token.
+      expect(await world.pageOf('a')).toMatch(/table of 9 records.*about 43 guesses/);
       expect(await world.metricsOf('a')).toContain('concordat_oprf_waiting 1\n');
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
       await world.sealed(BANKS, 0);
-      expect(world.table('a', 0)).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
+      expect(world.table('a', 0)).toBe(nineOf('yy'));
       expect(monitorOf('a').status().notReadyReason).toBeNull();
     });
+
+    /** Returns the problems and notices that node check has for this export of bank a. */
+    const findingsWith = async (text: string, log?: 'new') => {
+      world.write('a/data.csv', text);
+      const notices: string[] = [];
+      const onNotice = (notice: string) => notices.push(`notice: ${notice}`);
+      const { problems } = await inspectNode(world.at('a/node.json'), { log, thorough: true, onNotice });
+      return [...problems.map(({ reason }) => reason), ...notices].join('\n');
+    };
 
     it('are warned by node check before they start', async () => {
       await world.configure();
       install(first, 'manifest.json');
-      const reasonsWith = async (rows: string) => {
-        world.write('a/data.csv', `k,v\n${rows}`);
-        const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
-        return problems.map(({ reason }) => reason);
-      };
-      expect(await reasonsWith('1,x\n2,x\n')).toEqual([]);
-      expect(await reasonsWith('1,x\n2,x\n3,x\n4,x\n')).toEqual([
-        expect.stringContaining('4 records take 9 OPRF evaluations and the manifest grants 6'),
-      ]);
+      expect(await findingsWith('k,v\n1,x\n2,x\n', 'new')).toBe('');
+      expect(await findingsWith(nineOf('x'), 'new')).toMatch(/^notice: .* 19 OPRF.*"oprfMinTableSize"$/);
     });
 
-    it('in a first epoch reach a successor with a higher allowance through an epoch of empty exports', async () => {
+    it('are warned by node check while they run, about the changes alone', async () => {
       await startWithShort(BANKS);
-      install(found(first, false, 40), 'successors/1.manifest.json');
-      const full = world.text('a/data.csv');
-      for (const bank of BANKS) world.write(`${bank}/data.csv`, 'k,v\n');
+      expect(await findingsWith(nineOf('x'))).toBe('');
       world.request(BANKS);
       await world.sealed(BANKS, 0);
-      for (const bank of BANKS) world.write(`${bank}/data.csv`, full);
+      expect(await findingsWith(nineOf('x'))).toBe('');
+      expect(await findingsWith(nineOf('y'))).toMatch(/^notice: .* 10 OPRF.*about 0, gains 10 a day/);
+      expect(await findingsWith(nineOf('x').replaceAll(',x', '0,x'))).toMatch(
+        /^the export takes 19 OPRF.*at most 10.*"oprfMaxDailyGain"$/,
+      );
+    });
+
+    it('alone join at once under a successor with a minimum table size', async () => {
+      await startWithShort(['a']);
+      install(found(first, false, 20), 'successors/1.manifest.json');
+      world.request(BANKS);
+      await world.sealed(BANKS, 0);
+      vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
       world.request(BANKS);
       await world.sealed(BANKS, 1);
-      expect(world.table('a', 1)).toBe(full);
+      expect(world.json('a/results/000001/seal.json').inputs).toEqual(BANKS);
     });
 
     it('alone sit out, follow the seal, and join after the renewal', async () => {
@@ -257,7 +276,15 @@ describe('nodes under the private profile', () => {
 
   it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
     const blinded = manifest.oprf!.commitments[0]!;
-    const heading = { client: 0, server: 3, periodEnd: 0, version: 1, left: 0, batch: batchId(blinded) };
+    const heading = {
+      client: 0,
+      server: 3,
+      periodEnd: 0,
+      version: 1,
+      used: 0,
+      left: 0,
+      batch: batchId(blinded),
+    };
     const answer = signOprfMessage(
       { manifest, secrets: first.secrets[3]!, identity: suite.identity },
       { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },

@@ -175,7 +175,7 @@ ${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alo
 }
 
 async function privateSection(): Promise<string[]> {
-  const terms = { profile: 'private', records, oprfBudget: 100 * CHANGES };
+  const terms = { profile: 'private' };
   const { next, peak } = await runEpochs('private', 4, { ...current, input: 'feed', terms });
   return [
     `Four epochs by feed under the \`private\` profile, measured like [those under \`shared\`](#scale-epochs). The first epoch's OPRF elements are
