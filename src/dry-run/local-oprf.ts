@@ -5,11 +5,12 @@ import type { Dataset } from '../data/records/dataset.js';
 import type { HostedStep } from '../host/host.js';
 import type { Consortium } from '../protocol/local/consortium.js';
 import type { OprfRecord } from '../protocol/local/epoch-record.js';
-import type { OprfCountsSource } from '../protocol/oprf/budget-counts.js';
+import { GrantBound } from '../protocol/local/grant-bound.js';
+import type { OprfCountsSource, OprfOwnFigures } from '../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../protocol/oprf/client.js';
 import type { OprfEffect } from '../protocol/oprf/effects.js';
 import { runOprfJob } from '../protocol/oprf/effects.js';
-import { isOprfRequest } from '../protocol/oprf/messages.js';
+import { isOprfRequest, oprfCost } from '../protocol/oprf/messages.js';
 import { oprfTermsOf, periodEndAt } from '../protocol/oprf/oprf.js';
 import { OprfServer } from '../protocol/oprf/server.js';
 import { volatileHost } from './volatile-host.js';
@@ -40,11 +41,17 @@ export async function evaluateLocally(
 
   let wanted = missingInputs();
   const asked = wanted.map(({ length }) => length / ITEM_BYTES);
+  const figures = datasets.map(({ size }, bank) => ({ need: oprfCost(asked[bank]!), tableSize: size }));
+  const bound = new GrantBound(terms);
+  for (const [bank, { tableSize, need }] of figures.entries())
+    bound.addExport(consortium.manifest.banks[bank]!.id, tableSize, need);
   let periods = 0;
   for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
+    if (periods > 0) bound.nextPeriod();
     await exchange(consortium, suite, {
       now,
       counts,
+      figures,
       begin: (client, bank) => client.request(wanted[bank]!),
       pause: host.pause,
       onEffect: (effect, bank) => {
@@ -58,7 +65,7 @@ export async function evaluateLocally(
     });
     const left = missingInputs();
     if (periods > 0 && totalLength(left) === totalLength(wanted))
-      optionError('oprfBudget', 'is too small to obtain any OPRF output');
+      optionError('oprfMaxDailyGain', 'is too small to obtain any OPRF output');
     wanted = left;
     periods++;
   }
@@ -68,6 +75,7 @@ export async function evaluateLocally(
       asked,
       got: asked,
       periods,
+      grants: { perPeriod: bound.perPeriod, soFar: bound.soFar },
       periodsWaited: periods - 1,
       volume,
       sittingOut: [],
@@ -106,6 +114,8 @@ interface ExchangeOptions {
   readonly now: number;
   /** The counts with which each bank's server starts. */
   readonly counts: readonly OprfCountsSource[];
+  /** The need and the table size of each bank, if it has a table. */
+  readonly figures?: readonly OprfOwnFigures[];
   /** Makes the requests of one bank's client. */
   readonly begin: (client: OprfClient, bank: number) => readonly OprfEffect[];
   /** Receives each effect that is not a job. */
@@ -152,7 +162,7 @@ function oprfHost(suite: Suite, onEffect: (effect: OprfEffect) => void) {
 async function exchange(
   { manifest, secrets, shares }: Consortium,
   suite: Suite,
-  { now, counts, begin, onEffect, onMessage, pause }: ExchangeOptions,
+  { now, counts, figures = [], begin, onEffect, onMessage, pause }: ExchangeOptions,
 ): Promise<void> {
   const parties = secrets.map((secret, bank) => ({
     manifest,
@@ -173,14 +183,23 @@ async function exchange(
     while (environment.runTurn()) await pause?.();
     for (const message of environment.take().send) inFlight.push({ ...message, from: bank });
   }
+  for (const [bank, own] of figures.entries())
+    await deliver(bank, { machine: servers[bank]!, call: () => servers[bank]!.setOwnFigures(own) });
   for (const [bank, client] of clients.entries())
     await deliver(bank, { machine: client, call: () => begin(client, bank) });
-  for (let message = inFlight.shift(); message; message = inFlight.shift()) {
-    const { from, to, bytes } = message;
-    if (from !== to) onMessage?.(bytes);
-    const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-    await deliver(to, { machine, call: () => machine.receive(from, bytes) });
+  async function deliverAll(): Promise<void> {
+    for (let message = inFlight.shift(); message; message = inFlight.shift()) {
+      const { from, to, bytes } = message;
+      if (from !== to) onMessage?.(bytes);
+      const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
+      await deliver(to, { machine, call: () => machine.receive(from, bytes) });
+    }
   }
+  await deliverAll();
+  // A server that still refuses a client polls the others, as in a node.
+  for (const [bank, server] of servers.entries())
+    await deliver(bank, { machine: server, call: () => server.tick() });
+  await deliverAll();
 }
 
 const totalLength = (lists: readonly Uint8Array[]): number =>

@@ -121,6 +121,8 @@ export interface OprfRecord {
   readonly crashes: number;
   /** The number of budget periods under this manifest so far, including the current one. */
   readonly periods: number;
+  /** The most evaluations that a server may grant one bank: in the current period, and so far under this key. */
+  readonly grants: { readonly perPeriod: number; readonly soFar: number };
   /** The outputs that Byzantine banks obtained in all these periods, for their datasets or as guesses. */
   readonly byzantineOutputs: number;
   /** The most outputs that Byzantine banks could have derived from the evaluations on the wire. */

@@ -1,7 +1,12 @@
 // The options that `reconcile` and the simulator share, and their validation.
 
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
+import {
+  bucketCapacity,
+  dailyFloor,
+  MAX_TABLE_SIZE,
+  type OprfLimits,
+} from '../../consortium/manifest/oprf-terms.js';
 import {
   defaultStatistics,
   PROFILES,
@@ -28,13 +33,10 @@ import { describeRules, expectRules, type ResultRules, resultRulesOf } from './r
 export interface ProfileOptions {
   /** The privacy profile; `shared` by default. Under `private` the banks first generate an OPRF key and evaluate their records. */
   readonly profile?: Profile;
-  /**
-   * The OPRF evaluations that a server grants each bank in a budget period. Each epoch starts a new period. The default covers
-   * the changes of any dataset from one epoch to the next, and is at least 16.
-   */
-  readonly oprfBudget?: number;
-  /** The additional evaluations that a server grants each bank once. The default covers the largest dataset. */
-  readonly oprfAllowance?: number;
+  /** Under `private`, the least table size that OPRF servers assume, for banks of very unequal size; 0 by default. */
+  readonly oprfMinTableSize?: number;
+  /** Under `private`, the most tokens that an OPRF budget gains in a day, which is one epoch here. By default there is no ceiling. */
+  readonly oprfMaxDailyGain?: number;
 }
 
 /** Selects whether the banks of a dry run prove their statistics, and the prover that they use. */
@@ -70,8 +72,8 @@ export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'func
     proofs: true,
     prover: true,
     profile: true,
-    oprfBudget: true,
-    oprfAllowance: true,
+    oprfMinTableSize: true,
+    oprfMaxDailyGain: true,
     decide: true,
     reconcile: 'internal',
     onProgress: true,
@@ -151,9 +153,8 @@ export interface DryRunSetup {
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
-/** The largest rate limit, budget or allowance that a manifest can state. */
+/** The largest rate limit or daily gain that a manifest can state. */
 const MAX_UINT32 = 2 ** 32 - 1;
-const MIN_DEFAULT_BUDGET = 16;
 /** The most budget periods that one epoch may wait for its OPRF outputs, so that a dry run ends in reasonable time. */
 const MAX_PERIODS = 100;
 
@@ -289,7 +290,8 @@ export async function setUpDryRun(
       proofKeys: 'development',
     }),
     profile,
-    ...(oprfLimits && { oprfBudget: oprfLimits.budget, oprfAllowance: oprfLimits.allowance }),
+    ...(oprfLimits?.minTableSize && { oprfMinTableSize: oprfLimits.minTableSize }),
+    ...(oprfLimits?.maxDailyGain && { oprfMaxDailyGain: oprfLimits.maxDailyGain }),
   };
   const rules = resultRulesOf(options);
   const suite = await loadSuite(options);
@@ -324,32 +326,37 @@ function proverOf(
 }
 
 function oprfLimitsOf(
-  { profile = 'shared', oprfBudget, oprfAllowance }: ProfileOptions,
+  { profile = 'shared', oprfMinTableSize, oprfMaxDailyGain }: ProfileOptions,
   faults: number,
   epochs: readonly (readonly Dataset[])[],
 ): OprfLimits | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') {
-    for (const [option, value] of Object.entries({ oprfBudget, oprfAllowance }))
+    for (const [option, value] of Object.entries({ oprfMinTableSize, oprfMaxDailyGain }))
       if (value !== undefined) optionError(option, 'has no effect unless the profile is private');
     return undefined;
   }
   const fault = profileFault(profile, faults);
   if (fault) optionError('profile', fault);
-  const changes = epochs
-    .slice(1)
-    .map((datasets, e) => Math.max(...datasets.map((dataset, i) => costOfChanges(epochs[e]![i]!, dataset))));
-  const first = Math.max(...epochs[0]!.map(({ size }) => oprfCost(2 * size)));
-  const budget = integerOption(
-    'oprfBudget',
-    oprfBudget ?? Math.max(MIN_DEFAULT_BUDGET, ...changes),
-    1,
-    MAX_UINT32,
-  );
-  const allowance = integerOption('oprfAllowance', oprfAllowance ?? first, 0, MAX_UINT32);
-  if (Math.max(first - allowance, ...changes) > MAX_PERIODS * budget)
-    optionError('oprfBudget', `is so small that an epoch would wait for more than ${MAX_PERIODS} renewals`);
-  return { budget, allowance };
+  const minTableSize = integerOption('oprfMinTableSize', oprfMinTableSize ?? 0, 0, MAX_TABLE_SIZE);
+  const maxDailyGain =
+    oprfMaxDailyGain === undefined
+      ? null
+      : integerOption('oprfMaxDailyGain', oprfMaxDailyGain, 1, MAX_UINT32);
+  const sizes = epochs[0]!.map(({ size }) => size).sort((a, b) => b - a);
+  const tableSize = Math.max(sizes[faults]!, minTableSize);
+  const shortfall = oprfCost(2 * sizes[0]!) - bucketCapacity(tableSize);
+  const tooSmall = `is so small that an epoch would wait for more than ${MAX_PERIODS} days`;
+  if (shortfall > MAX_PERIODS * dailyFloor(tableSize))
+    optionError('oprfMinTableSize', `${tooSmall}: set it to ${sizes[0]}, the size of the largest dataset`);
+  if (maxDailyGain !== null) {
+    const changes = epochs
+      .slice(1)
+      .flatMap((datasets, e) => datasets.map((dataset, i) => costOfChanges(epochs[e]![i]!, dataset)));
+    if (Math.max(shortfall, ...changes) > MAX_PERIODS * maxDailyGain)
+      optionError('oprfMaxDailyGain', tooSmall);
+  }
+  return { minTableSize, maxDailyGain };
 }
 
 /** Returns the evaluations that `after` needs beyond `before`. A new key takes two OPRF outputs, a changed record one. */

@@ -9,9 +9,10 @@ import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
 import {
   batchId,
-  isFromClient,
+  isForServer,
   OPRF_BATCH_SIZE,
   type OprfAnswer,
+  type OprfBalance,
   type OprfRefusal,
   type OprfReply,
   openOprfMessage,
@@ -33,7 +34,7 @@ export interface OprfClientOptions extends OprfParty {
  */
 export interface OprfClientStatus {
   /**
-   * The overall state. `exhausted` means that too few servers have budget left in this period; at least one
+   * The overall state. `exhausted` means that too few servers have tokens left; at least one
    * refusal is honest.
    */
   readonly state: 'done' | 'asking' | 'exhausted';
@@ -130,8 +131,8 @@ class PendingBatch {
 }
 
 /**
- * The maximum number of times between two ticks that one server's refusals can make the client sign and send
- * a corrected request.
+ * The maximum number of times between two ticks that one server's refusals and refill notices can make the
+ * client sign and send a request again.
  */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
@@ -148,7 +149,9 @@ class ServerState {
   readonly awaited = new Map<string, number>();
   /** The period that the server wants in requests, if it differs from the client's. */
   wantedPeriodEnd: number | null = null;
-  #reported = { periodEnd: -1, left: 0 };
+  /** True from a refill notice until the client acts on it. */
+  hasRefilled = false;
+  #reported = { periodEnd: -1, used: 0, left: 0 };
   #sequence = 0;
   #corrections = 0;
 
@@ -159,15 +162,20 @@ class ServerState {
   }
 
   /**
-   * Records the budget that a reply reports. Replies can be reordered, so within a period the lowest figure
-   * is the latest.
+   * Records the budget that a server reports. Messages can be reordered. Within a period `used` never falls, and
+   * `left` falls only when `used` rises, so the highest figures in this order are the latest.
    */
-  onReply({ periodEnd, left }: OprfReply): void {
-    if (
-      periodEnd > this.#reported.periodEnd ||
-      (periodEnd === this.#reported.periodEnd && left < this.#reported.left)
-    )
-      this.#reported = { periodEnd, left };
+  onBalance({ periodEnd, used, left }: OprfBalance): void {
+    const known = this.#reported;
+    const order = periodEnd - known.periodEnd || used - known.used || left - known.left;
+    if (order > 0) this.#reported = { periodEnd, used, left };
+  }
+
+  /** Returns whether to ask again at once, because the server has announced tokens that are not yet spent. */
+  takeRefill(): boolean {
+    if (!this.hasRefilled || this.#reported.left === 0) return false;
+    this.hasRefilled = false;
+    return this.#mayRepeat();
   }
 
   /**
@@ -187,6 +195,10 @@ class ServerState {
     if (reason === 'period') this.wantedPeriodEnd = periodEnd;
     else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
     else return false;
+    return this.#mayRepeat();
+  }
+
+  #mayRepeat(): boolean {
     return this.#corrections++ < MAX_CORRECTIONS;
   }
 
@@ -329,9 +341,15 @@ export class OprfClient {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
-    if (isFromClient(body) || body.server !== from || body.client !== bank)
+    if (isForServer(body) || body.server !== from || body.client !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
     const state = this.#servers[from]!;
+    if (body.type === 'refill') {
+      state.onBalance(body);
+      state.hasRefilled = true;
+      this.#resume(from);
+      return this.#advance();
+    }
     const id = toHex(body.batch);
     // A request has replaced the progress report, so the reply to that request is still awaited.
     const isChosen = this.#batches.some(({ request, chosen }) => request?.id === id && chosen.has(from));
@@ -339,13 +357,15 @@ export class OprfClient {
     // Only one reply per request counts. Otherwise a server could send ever longer answers, each of which
     // costs a job.
     if (!state.awaited.delete(id)) return [];
-    state.onReply(body);
+    state.onBalance(body);
     for (const pending of this.#batches) {
       if (pending.request?.id !== id) continue;
       if (body.type === 'answer') this.#takeAnswer(pending, body, copyBytes(message));
       else if (body.type === 'refusal') this.#takeRefusal(pending, body);
       else this.#takeAcknowledgement(pending, body);
     }
+    // A refill notice may have overtaken this reply.
+    this.#resume(from);
     return this.#advance();
   }
 
@@ -400,6 +420,21 @@ export class OprfClient {
     if (reason === 'stale') pending.sequences.delete(server);
     if (this.#servers[server]!.correct(refusal)) pending.asked.delete(server);
     else this.#noteDeclined(pending, server);
+  }
+
+  /** Asks a server again for the batches that it could not pay for, if it has announced new tokens. */
+  #resume(server: number): void {
+    const state = this.#servers[server]!;
+    const unpaid = this.#batches.filter((pending) => {
+      const isPaid = pending.acknowledged.has(server) || pending.covered(server) === pending.cost;
+      const hasReplied = pending.asked.has(server) && !state.awaited.has(pending.request!.id);
+      return hasReplied && !isPaid;
+    });
+    if (unpaid.length === 0 || !state.takeRefill()) return;
+    for (const { short, asked } of unpaid) {
+      short.delete(server);
+      asked.delete(server);
+    }
   }
 
   #noteDeclined(pending: PendingBatch, server: number): void {

@@ -3,6 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { IdentityScheme } from '../../consortium/signing/suite.js';
 import {
+  bool,
   bytes,
   type Codec,
   decode,
@@ -20,6 +21,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Evaluation, PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { blindedCount } from '../../crypto/oprf/threshold.js';
+import { figureFields, type NeedFigures } from './need-tally.js';
 import type { OprfParty } from './oprf.js';
 
 /**
@@ -76,12 +78,24 @@ export interface OprfProgress extends Omit<OprfRequest, 'blinded'> {
   readonly count: number;
 }
 
+/** A server's figures for another server. The sender is the header's `client`. */
+interface OprfAnnouncement extends MessageHeader, NeedFigures {
+  /** True if the sender asks for the receiver's figures in return. */
+  readonly wantsReply: boolean;
+}
+
+/** The state of a client's budget. On its own it is a refill notice, which tells a refused client of new tokens. */
+export interface OprfBalance extends MessageHeader {
+  /** The number of evaluations that the server has charged the client in this period. */
+  readonly used: number;
+  /** The number of evaluations that the server would grant the client now. */
+  readonly left: number;
+}
+
 /** The fields of every reply. The acknowledgement of a progress report has no others. */
-export interface OprfReply extends MessageHeader {
+export interface OprfReply extends OprfBalance {
   /** The {@link batchId} of the request's elements. */
   readonly batch: Uint8Array;
-  /** The number of evaluations that the server would still grant the client in this period. */
-  readonly left: number;
 }
 
 /** A reply with the evaluation of all elements, or of as many leading ones as the budget covers. */
@@ -100,7 +114,9 @@ export type OprfMessageBody =
   | ({ readonly type: 'answer' } & OprfAnswer)
   | ({ readonly type: 'refusal' } & OprfRefusal)
   | ({ readonly type: 'progress' } & OprfProgress)
-  | ({ readonly type: 'acknowledgement' } & OprfReply);
+  | ({ readonly type: 'acknowledgement' } & OprfReply)
+  | ({ readonly type: 'announcement' } & OprfAnnouncement)
+  | ({ readonly type: 'refill' } & OprfBalance);
 
 /** A message from a client, for which the server charges. */
 export type OprfClientMessage = Extract<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
@@ -109,13 +125,20 @@ export type OprfClientMessage = Extract<OprfMessageBody, { readonly type: 'reque
 export const isFromClient = (body: OprfMessageBody): body is OprfClientMessage =>
   body.type === 'request' || body.type === 'progress';
 
+/** Returns whether a message goes from the header's `client` to its `server`. */
+export const isForServer = (
+  body: OprfMessageBody,
+): body is Extract<OprfMessageBody, OprfClientMessage | OprfAnnouncement> =>
+  isFromClient(body) || body.type === 'announcement';
+
 /** The encoding of a batch's elements. It does not validate them. */
 export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
 /** The maximum length of an OPRF message in bytes. */
 export const MAX_OPRF_MESSAGE: number = ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE) + 256;
 
 const headerFields = { client: u16, server: u16, periodEnd: varint, version: u32 };
-const replyFields = { ...headerFields, batch: fixed(32, 'batch'), left: varint };
+const balanceFields = { ...headerFields, used: varint, left: varint };
+const replyFields = { ...balanceFields, batch: fixed(32, 'batch') };
 const bodyCodec: Codec<OprfMessageBody> = union({
   request: struct<OprfRequest>({ ...headerFields, sequence: varint, blinded: elementsCodec }),
   // An answer with a missing or short proof still decodes, so that its signature is evidence against the
@@ -133,9 +156,11 @@ const bodyCodec: Codec<OprfMessageBody> = union({
     count: u16,
   }),
   acknowledgement: struct<OprfReply>(replyFields),
+  announcement: struct<OprfAnnouncement>({ ...headerFields, ...figureFields, wantsReply: bool }),
+  refill: struct<OprfBalance>(balanceFields),
 });
-/** The first bytes of a request and of a progress report: their positions in `bodyCodec`. */
-const CLIENT_TAGS = [0, 3];
+/** The first bytes of a request, a progress report and an announcement: their positions in `bodyCodec`. */
+const TAGS_FOR_SERVER = [0, 3, 5];
 
 /** The wire encoding of a signed message. */
 export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8Array }>({
@@ -147,7 +172,7 @@ export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8
  * Returns whether a message is for a bank's `OprfServer` rather than its `OprfClient`. It does not validate
  * the message.
  */
-export const isOprfRequest = (message: Uint8Array): boolean => CLIENT_TAGS.includes(message[0]!);
+export const isOprfRequest = (message: Uint8Array): boolean => TAGS_FOR_SERVER.includes(message[0]!);
 
 /**
  * Returns the id of a batch of blinded elements, which is the same in every period and under every manifest.
@@ -183,6 +208,6 @@ export function openOprfMessage(
   const signed = unlessRefused(() => decode(oprfMessageCodec, message));
   if (!signed) return null;
   const { body, signature } = signed;
-  const sender = manifest.banks[isFromClient(body) ? body.client : body.server];
+  const sender = manifest.banks[isForServer(body) ? body.client : body.server];
   return sender && identity.verify(sender.identity, digestOf(manifest, body), signature) ? body : null;
 }

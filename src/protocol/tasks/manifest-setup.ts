@@ -65,8 +65,6 @@ export interface ManifestSetupOptions {
   readonly schema?: Schema | undefined;
   /** The privacy profile. The default is `private`, or `shared` if there is no schema. */
   readonly profile?: Profile | undefined;
-  /** The number of records of the largest bank. The `private` profile needs it to derive the OPRF budget. */
-  readonly records?: number | undefined;
   /** The protocol parameters that differ from their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
   /** The roles that restrict who may submit replicated operations, written as in `consortium.json`. */
@@ -99,7 +97,7 @@ export interface ManifestSetupOptions {
  * import { ManifestSetup } from 'concordat/protocol';
  *
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
- * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema, records: 100_000 };
+ * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema };
  *
  * // One process plays all four banks here. Real banks each run one setup, and send each other the documents.
  * const newSecrets = () => keys.deriveSecrets(keys.generateMnemonic());
@@ -126,14 +124,14 @@ export class ManifestSetup {
   #oprfShare: Uint8Array | undefined;
 
   private constructor(options: ManifestSetupOptions, suite: Suite) {
-    const { bank, secrets, name, banks, schema, profile, records, parameters, predecessor } = options;
+    const { bank, secrets, name, banks, schema, profile, parameters, predecessor } = options;
     const { faults = maxFaults(banks.length) } = options;
     if (!banks.includes(bank))
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     expectTolerance(banks.length, faults);
     this.#options = options;
     this.#suite = suite;
-    this.#terms = withProfileDefaults({ name, faults, schema, profile, records, parameters, banks: [] });
+    this.#terms = withProfileDefaults({ name, faults, schema, profile, parameters, banks: [] });
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };
     const keyOffer =
       this.#terms.oprf &&

@@ -11,17 +11,15 @@ import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 export interface OprfReport {
   /** The number of servers (banks with a share of the OPRF key) needed for one OPRF output: 2f + 1. */
   readonly threshold: number;
-  /** The evaluations that a server grants each bank in each period. */
+  /** The most evaluations that a server grants each bank in this period: a full bucket and the period's gain. */
   readonly budget: number;
-  /** The additional evaluations that a server grants each bank once for each OPRF key. */
-  readonly allowance: number;
   /** The length of a period, in seconds. */
   readonly period: number;
   /** The number of times that the epoch had to wait for the next period's budget. */
   readonly periodsWaited: number;
   /**
-   * The most guessed records or keys that f colluding banks can test: `perPeriod` with the budgets of one
-   * period, and `soFar` with all budgets and allowances granted so far.
+   * The most guessed records or keys that f colluding banks can test: `perPeriod` with the budgets of this
+   * period, and `soFar` with all budgets granted so far.
    */
   readonly bound: { readonly perPeriod: number; readonly soFar: number };
   /** The OPRF outputs that Byzantine banks have obtained so far, including those for their own datasets. */
@@ -41,18 +39,18 @@ export interface OprfReport {
 /** Returns the report on the OPRF evaluations of an epoch. */
 export function oprfReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
-  { budget, allowance, period }: OprfTerms,
-  { asked, got, volume, byzantineOutputs, periods, periodsWaited }: OprfRecord,
+  { period }: OprfTerms,
+  { asked, got, volume, byzantineOutputs, grants, periodsWaited }: OprfRecord,
 ): OprfReport {
+  const budget = Math.min(grants.perPeriod, grants.soFar);
   return {
     threshold: oprfThreshold(faults),
     budget,
-    allowance,
     period,
     periodsWaited,
     bound: {
       perPeriod: guessBound(banks.length, faults, budget),
-      soFar: guessBound(banks.length, faults, allowance + periods * budget),
+      soFar: guessBound(banks.length, faults, grants.soFar),
     },
     byzantineOutputs,
     ...volume,

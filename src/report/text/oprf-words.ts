@@ -22,7 +22,7 @@ export function comparedWithOprf({ oprf, bytes, naive, agreement }: Report): str
  */
 export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string, string][] {
   if (!oprf) return [];
-  const { threshold, budget, allowance, period, periodsWaited, bound, byzantineOutputs, perBank } = oprf;
+  const { threshold, budget, period, periodsWaited, bound, byzantineOutputs, perBank } = oprf;
   const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
   const obtained = byzantineOutputs > 0 ? `; they obtained ${counted(byzantineOutputs, 'output')}` : '';
   const facts: [string, string][] = [
@@ -36,7 +36,7 @@ export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string,
     ],
     [
       'Budget',
-      `${counted(budget, 'evaluation')} ${perPeriod(period)} and ${grouped(allowance)} once, from each bank for each`,
+      `at most ${counted(budget, 'evaluation')} ${perPeriod(period)} at this rate of change, from each bank for each`,
     ],
     [
       'Guesses',
@@ -47,7 +47,7 @@ export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string,
   if (periodsWaited > 0)
     facts.push([
       'Delayed',
-      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --oprf-budget or --oprf-allowance to avoid that`,
+      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --oprf-min-table-size or --oprf-max-daily-gain to avoid that`,
     ]);
   return facts;
 }

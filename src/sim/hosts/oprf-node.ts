@@ -3,7 +3,7 @@ import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
-import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
+import type { OprfCountsSource, OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
 import { isFromClient, isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
@@ -20,6 +20,9 @@ import { completedBeforeCrash, HostedProcess, type InputBatch, type SimulatedSte
 export interface OprfStorage {
   readonly cache: OprfElementCache;
   counts: OprfCountsSource;
+  /** The digests (hex) that have been counted as need. */
+  readonly counted: Set<string>;
+  figures: OprfOwnFigures;
 }
 
 /** The options of an {@link OprfNode}. */
@@ -47,8 +50,10 @@ export interface OprfNodeOptions {
   } | null;
 }
 
-/** A start of the process, or a message. A spoofed message is sent by a Byzantine bank in another bank's name. */
-type OprfInput = { readonly type: 'start' | 'restart' } | (MessageInput & { readonly isSpoofed?: boolean });
+/** A start of the process, the server's timer, or a message. A spoofed message is sent by a Byzantine bank in another bank's name. */
+type OprfInput =
+  | { readonly type: 'start' | 'restart' | 'poll' }
+  | (MessageInput & { readonly isSpoofed?: boolean });
 
 interface OprfStep extends SimulatedStep {
   readonly effects: readonly OprfEffect[];
@@ -95,6 +100,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
 
   protected step([input]: InputBatch<OprfInput | TimerInput>): OprfStep | null {
     if (input.type === 'timer') return this.#retry();
+    if (input.type === 'poll') return this.#stepOf(this.#server.tick());
     if (input.type !== 'message') return this.#stepOf(this.#boot(), null, input.type === 'start');
     const { checker, party } = this.options;
     const { from, bytes, isSpoofed } = input;
@@ -102,7 +108,14 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
     checker.onDeliver(from, party.bank, bytes);
     if (received && isFromClient(received) && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
-    return this.#stepOf(this.#runJobs(machine, machine.receive(from, bytes)), received);
+    const wasRefusing = this.#server.isRefusing;
+    const wasExhausted = this.#client.status.state === 'exhausted';
+    const effects = this.#runJobs(machine, machine.receive(from, bytes));
+    // A real node polls for as long as it refuses. A round must end, so this one polls once, after the disruption.
+    if (!wasRefusing && this.#server.isRefusing)
+      this.host.setTimer('poll', this.options.disruptionMs + RETRY_DELTAS * this.#deltaMs, { type: 'poll' });
+    if (wasExhausted && this.#client.status.state === 'asking') this.#scheduleRetry();
+    return this.#stepOf(effects, received);
   }
 
   protected override write({ done }: OprfStep): void {
@@ -132,7 +145,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
       storage.counts = this.#server.counts();
       checker.onStorageLoss(party.bank);
     }
-    const effects: OprfEffect[] = [];
+    const effects = this.#server.setOwnFigures(storage.figures);
     // After a crash the batches are the same as before it, so the servers do not charge for them again.
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);

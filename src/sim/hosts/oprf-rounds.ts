@@ -1,5 +1,5 @@
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { LearnedElement } from '../../data/outcome/outcome.js';
@@ -9,10 +9,10 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { OprfFault } from '../../protocol/oprf/evidence.js';
-import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE, oprfCost, signOprfMessage } from '../../protocol/oprf/messages.js';
 import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/oprf.js';
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
-import { OprfChecker } from '../invariants/oprf.js';
+import { OprfChecker, type OprfDemand } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
@@ -90,12 +90,12 @@ export class OprfRounds {
     const facts = { manifest, shares, honest, group: this.#group, batchSize: this.#batchSize };
     this.#checker = new OprfChecker(facts, this.#alarm, previous ? previous.#checker : undefined);
     this.#storages = manifest.banks.map(({ id }, bank): OprfStorage => {
-      const cache = this.#emptyCache();
       const place = previous?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
-      if (!previous || place < 0) return { cache, counts: 'new' };
+      if (!previous || place < 0) return this.#emptyStorage('new');
       const old = previous.#storages[place]!;
       this.#former[bank] = { share: previous.options.consortium.shares![place]!, cache: old.cache };
-      return { ...old, ...(!equalBytes(old.cache.publicKey, cache.publicKey) && { cache }) };
+      const isSameKey = equalBytes(old.cache.publicKey, oprfTermsOf(manifest).commitments[0]!);
+      return isSameKey ? { ...old } : this.#emptyStorage(old.counts);
     });
   }
 
@@ -133,7 +133,7 @@ export class OprfRounds {
     let short: number[];
     for (;;) {
       this.#checker.beginRound(
-        wanted,
+        wanted.map((digests, bank) => digests && this.#readExport(bank, plainDatasets[bank]!, digests)),
         periodEndAt(oprfTermsOf(this.options.consortium.manifest), this.#period.start),
       );
       const { nodes, traffic } = this.#exchange(plainDatasets, wanted, forged);
@@ -167,7 +167,7 @@ export class OprfRounds {
       return withOutputs;
     });
     const got = asked.map((total, bank) => total - count(wanted[bank]));
-    const { guesses, confirmedGuesses, periods } = this.#checker;
+    const { guesses, confirmedGuesses, periods, grants } = this.#checker;
     const proven = new Map(this.#proven);
     return {
       datasets,
@@ -182,6 +182,7 @@ export class OprfRounds {
         byzantineOutputs: confirmedGuesses,
         proven,
         periods,
+        grants,
       },
     };
   }
@@ -193,7 +194,7 @@ export class OprfRounds {
 
   /** Erases a bank's OPRF elements and budget counters. */
   loseStorage(bank: number): void {
-    this.#storages[bank] = { cache: this.#emptyCache(), counts: 'lost' };
+    this.#storages[bank] = this.#emptyStorage('lost');
   }
 
   #storeElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
@@ -305,6 +306,21 @@ export class OprfRounds {
         this.#intercepted.shift();
     }
     return effects;
+  }
+
+  /** Counts the digests that a bank lacks for the first time as its need. The table size is that of its dataset. */
+  #readExport(bank: number, { size: tableSize }: Dataset, digests: Uint8Array): OprfDemand {
+    const storage = this.#storages[bank]!;
+    const before = storage.counted.size;
+    for (let at = 0; at < digests.length; at += DIGEST)
+      storage.counted.add(toHex(digests.subarray(at, at + DIGEST)));
+    const need = oprfCost(storage.counted.size - before, this.#batchSize);
+    storage.figures = { need: storage.figures.need + need, tableSize };
+    return { digests, need, tableSize };
+  }
+
+  #emptyStorage(counts: OprfStorage['counts']): OprfStorage {
+    return { cache: this.#emptyCache(), counts, counted: new Set(), figures: { need: 0, tableSize: 0 } };
   }
 
   #emptyCache(): OprfElementCache {

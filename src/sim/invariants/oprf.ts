@@ -1,5 +1,10 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
+import {
+  bucketCapacity,
+  dailyFloor,
+  type OprfTerms,
+  tokensForNeed,
+} from '../../consortium/manifest/oprf-terms.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -9,6 +14,8 @@ import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto
 import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
+import type { OprfRecord } from '../../protocol/local/epoch-record.js';
+import { GrantBound } from '../../protocol/local/grant-bound.js';
 import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
 import {
   batchId,
@@ -49,11 +56,26 @@ class EvaluationCounter {
   within(period: number): number {
     return this.#periods.get(period) ?? 0;
   }
+}
 
-  /** Returns the number of evaluations that exceed the budget of their period. */
-  overBudget(budget: number): number {
-    return [...this.#periods.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
-  }
+/** One bank's export at the start of a round. */
+export interface OprfDemand {
+  /** The concatenated digests for which the bank lacks outputs. */
+  readonly digests: Uint8Array;
+  /** The evaluations for those digests that it has not lacked before. */
+  readonly need: number;
+  readonly tableSize: number;
+}
+
+/** The figures of a server's own exports, which it must honour whichever announcements reach it. */
+interface OwnExports {
+  readonly period: number;
+  /** The need in that period. */
+  readonly need: number;
+  /** The smallest table size in that period. */
+  readonly size: number;
+  /** The smallest table size under this key. */
+  readonly leastSize: number;
 }
 
 /** The evaluations that one client has requested from one server, and been granted, under one key. */
@@ -82,6 +104,11 @@ export class OprfChecker {
   readonly #key: bigint;
   /** The accounts by server name and client name. They carry over to the next manifest if the key does. */
   readonly #accounts: Map<string, EvaluationAccount>;
+  readonly #bound: GrantBound;
+  /** The exports of each honest server, by name. */
+  readonly #exports: Map<string, OwnExports>;
+  /** The end of the last period that `#bound` covers, or null before the first round under this key. */
+  #boundUntil: number | null;
   readonly #trueElements = new Map<string, Uint8Array>();
   /** The end times of the budget periods under this manifest. The last period is the current one. */
   readonly #periods: number[] = [];
@@ -124,6 +151,10 @@ export class OprfChecker {
     this.#key = keyOf(manifest.size);
     const isKept = previous && previous.#key === this.#key;
     this.#accounts = isKept ? previous.#accounts : new Map();
+    this.#bound = isKept ? previous.#bound : new GrantBound(this.#terms);
+    this.#bound.terms = this.#terms;
+    this.#boundUntil = isKept ? previous.#boundUntil : null;
+    this.#exports = isKept ? previous.#exports : new Map();
     this.#lost = isKept ? previous.#lost : new Map();
     if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
       alarm('oprf', 'the shares do not match the OPRF key');
@@ -159,24 +190,32 @@ export class OprfChecker {
     return this.#periods.length;
   }
 
+  /** The most evaluations that a server may grant one bank. */
+  get grants(): OprfRecord['grants'] {
+    return { perPeriod: this.#bound.perPeriod, soFar: this.#bound.soFar };
+  }
+
   get #period(): number {
     return this.#periods.at(-1)!;
   }
 
   /**
    * Starts a round of requests.
-   * @param wanted the concatenated digests that each bank lacks outputs for, or null if the bank is down
+   * @param wanted the export of each bank, or null if the bank is down
    * @param periodEnd the true end of the current budget period
    */
-  beginRound(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
+  beginRound(wanted: readonly (OprfDemand | null)[], periodEnd: number): void {
     const { honest, group } = this.facts;
     const present = honest.filter((bank) => wanted[bank]);
     if (periodEnd !== this.#period) this.#periods.push(periodEnd);
+    if (periodEnd > (this.#boundUntil ?? periodEnd)) this.#bound.nextPeriod();
+    this.#boundUntil = periodEnd;
+    for (const bank of present) this.#onExport(this.#name(bank), wanted[bank]!);
     for (const { asked } of this.#accounts.values()) asked.batches.clear();
     this.#clients = new Map();
     for (const client of present) {
       const credits = new Map(present.map((server) => [server, this.#credit(server, client)]));
-      const digests = wanted[client]!;
+      const { digests } = wanted[client]!;
       const count = digests.length / ELEMENT_BYTES;
       const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT_BYTES)) : undefined;
       this.#clients.set(client, { wanted: count, credits, asked: new EvaluationCounter(), unblinded: bare });
@@ -185,7 +224,7 @@ export class OprfChecker {
 
   /**
    * Records that a server starts without its counters. It need not grant anything in this period or the next,
-   * and never again has to grant the one-time allowance.
+   * and its buckets then start empty.
    */
   onStorageLoss(bank: number): void {
     this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
@@ -274,12 +313,12 @@ export class OprfChecker {
   }
 
   /**
-   * Checks the bound on guesses. Each of f Byzantine banks can spend its budget and allowance at n − f honest
+   * Checks the bound on guesses. Each of f Byzantine banks can spend its budget at n − f honest
    * servers, and one guess needs f + 1 of these servers.
    */
   checkGuessBound(): void {
     const { size, faults } = this.facts.manifest;
-    const credit = this.#terms.allowance + this.periods * this.#terms.budget;
+    const credit = this.#bound.soFar;
     const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
     const guesses = Math.max(this.guesses, this.confirmedGuesses);
     if (guesses > most)
@@ -289,7 +328,7 @@ export class OprfChecker {
   #onAnswer(server: number, client: number, count: number): void {
     const { from, bytes } = this.#lastReceived[server]!;
     const request = decode(oprfMessageCodec, bytes).body as OprfRequest;
-    const { budget, allowance, version } = this.#terms;
+    const { version } = this.#terms;
     const isHonest = this.facts.honest.includes(client);
     const wrong = (what: string) =>
       this.alarm('budget', `${this.#name(server)} evaluates for ${this.#name(client)} ${what}`);
@@ -301,19 +340,35 @@ export class OprfChecker {
     if (request.periodEnd !== this.#period) wrong('what was asked for another period');
     const { granted } = this.#between(server, client);
     const fresh = granted.add(this.#period, batchId(request.blinded), count);
-    if (granted.overBudget(budget) > allowance) wrong('more than budget and allowance');
+    if (granted.total > this.#bound.soFar || granted.within(this.#period) > this.#bound.perPeriod)
+      wrong('more than its budget');
     if (!isHonest)
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
   }
 
   /** Returns the minimum number of evaluations that a server must still grant a client in this period. */
   #credit(server: number, client: number): number {
-    const { budget, allowance } = this.#terms;
     const closedThrough = this.#lost.get(this.#name(server));
     if (closedThrough !== undefined && this.#period <= closedThrough) return 0;
     const { asked } = this.#between(server, client);
-    const drawn = closedThrough === undefined ? asked.overBudget(budget) : allowance;
-    return Math.max(0, budget - asked.within(this.#period)) + Math.max(0, allowance - drawn);
+    const { need, size, leastSize } = this.#exports.get(this.#name(server))!;
+    const gain = Math.min(dailyFloor(size) + tokensForNeed(need), this.#terms.maxDailyGain ?? Infinity);
+    const ofPeriod = Math.min(gain, bucketCapacity(size)) - asked.within(this.#period);
+    const ofFirstFill = closedThrough === undefined ? bucketCapacity(leastSize) - asked.total : 0;
+    return Math.max(0, ofPeriod, ofFirstFill);
+  }
+
+  #onExport(name: string, { need, tableSize }: OprfDemand): void {
+    const size = Math.max(tableSize, this.#terms.minTableSize);
+    const before = this.#exports.get(name);
+    const ofPeriod = before?.period === this.#period ? before : { need: 0, size };
+    this.#bound.addExport(name, tableSize, need);
+    this.#exports.set(name, {
+      period: this.#period,
+      need: ofPeriod.need + need,
+      size: Math.min(ofPeriod.size, size),
+      leastSize: Math.min(before?.leastSize ?? size, size),
+    });
   }
 
   #trueElement(digest: Uint8Array): Uint8Array {

@@ -34,13 +34,10 @@ export interface ConsortiumSettings extends NetworkOptions {
    * unresolved. The default is that of a real bank.
    */
   readonly disclosureRateLimit?: number;
-  /**
-   * Under `private`, the OPRF evaluations that each bank is granted for an epoch. The default is at least 16, and
-   * covers the changes between generated epochs.
-   */
-  readonly oprfBudget?: number;
-  /** Under `private`, the further evaluations that each bank is granted once. The default covers the largest dataset. */
-  readonly oprfAllowance?: number;
+  /** Under `private`, the least table size that OPRF servers assume, for banks of very unequal size; 0 by default. */
+  readonly oprfMinTableSize?: number;
+  /** Under `private`, the most tokens that an OPRF budget gains in a day, which is one epoch here. By default there is no ceiling. */
+  readonly oprfMaxDailyGain?: number;
   /**
    * Whether banks must prove their statistics in zero knowledge; `none` by default. `required` needs `prover`.
    * @experimental

@@ -61,8 +61,7 @@ export class Simulation<S extends Schema = Schema> {
   }
 
   /**
-   * Creates the keys and the manifest of the banks. Under the `private` profile, set `oprfBudget` to cover the
-   * records that will change between epochs, or an epoch waits for many renewals of the budget.
+   * Creates the keys and the manifest of the banks.
    * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
    */
   static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {

@@ -3,7 +3,7 @@
  * only under the private profile.
  */
 
-import { equalBytes, joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { lagrange } from '../../../crypto/oprf/interpolation.js';
 import { ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
@@ -44,9 +44,21 @@ const MAX_EVALUATIONS = 2 ** 14;
  * The times at which all requests that are still unanswered are sent, in Δ. By the last, most crashed servers
  * have restarted.
  */
-const REQUEST_DELTAS = [1, 9, 70];
+const REQUEST_DELTAS = [2, 9, 70];
 /** The times at which the coalition requests more than its budget, in Δ. */
 const OVERDRAW_DELTAS = [30, 120];
+
+/** Announces inflated figures to each honest server, and sends an empty request, whose refusal reports the budget. */
+function probes(context: OprfAttackContext): OprfSend[] {
+  const { index: client, periodEnd, manifest, round, sign } = context;
+  const need = MAX_EVALUATIONS * round;
+  const header = { client, periodEnd, version: manifest.oprf!.version };
+  const figures = { need, periodNeed: need, tableSize: need, wantsReply: false };
+  return honestServers(context).flatMap((server) => [
+    { to: server, bytes: sign({ type: 'announcement', server, ...header, ...figures }) },
+    signRequest(server, context, { blinded: new Uint8Array(0) }),
+  ]);
+}
 
 /** The Byzantine banks of one round, which pool their key shares and budgets to test guesses. */
 class GuessingCoalition {
@@ -58,7 +70,8 @@ class GuessingCoalition {
   readonly #known: Set<string>;
   /** The digests (hex) that have been evaluated or requested. */
   readonly #taken: Set<string>;
-  readonly #credit: number;
+  /** The budgets that honest servers have reported before the plan is made, unless they are empty. */
+  readonly #balances: number[] = [];
   /** The number of honest servers that one guess needs. */
   readonly #needed: number;
   #isPlanned = false;
@@ -67,11 +80,8 @@ class GuessingCoalition {
     context: OprfAttackContext,
     private readonly goal: GuessingGoal,
   ) {
-    const { manifest, memory, former, shares } = context;
-    const { budget, allowance, commitments } = manifest.oprf!;
-    const isDrawn =
-      memory.has('evaluated') || (former && equalBytes(former.cache.publicKey, commitments[0]!));
-    this.#credit = Math.min(MAX_EVALUATIONS, budget + (isDrawn ? 0 : allowance));
+    const { manifest, shares } = context;
+    const { commitments } = manifest.oprf!;
     this.#needed = Math.max(1, commitments.length - shares.size);
     this.#wanted = goal.guesses(context)[Symbol.iterator]();
     this.#known = remember(context, 'evaluated', () => new Set<string>());
@@ -80,6 +90,7 @@ class GuessingCoalition {
 
   /** Returns a member's unanswered requests. */
   ask(member: OprfAttackContext): OprfSend[] {
+    if (this.#balances.length === 0) return probes(member);
     if (!this.#isPlanned) this.#plan(honestServers(member));
     return [...this.#open.values()].flatMap(({ client, send }) => (client === member.index ? [send] : []));
   }
@@ -93,7 +104,8 @@ class GuessingCoalition {
     });
   }
 
-  onReply(reply: Exclude<OprfMessageBody, { type: 'request' }>): void {
+  onReply(reply: Extract<OprfMessageBody, { type: 'answer' | 'refusal' }>): void {
+    if (!this.#isPlanned && reply.left > 0) this.#balances.push(reply.left);
     const name = `${reply.client}/${reply.server}/${toHex(reply.batch)}`;
     const order = this.#open.get(name);
     this.#open.delete(name);
@@ -111,13 +123,14 @@ class GuessingCoalition {
    */
   #plan(servers: readonly number[]): void {
     this.#isPlanned = true;
-    const room = this.members.length * this.#credit;
+    const credit = Math.min(MAX_EVALUATIONS, ...this.#balances);
+    const room = this.members.length * credit;
     const guesses = this.#take(Math.floor((servers.length * room) / this.#needed));
     const row = Array.from({ length: this.#needed }, () => guesses).flat();
     for (const server of servers) {
       const piece = row.splice(0, Math.min(room, guesses.length));
       for (const member of this.members)
-        this.#order(member, server, piece.splice(0, this.#credit), member.periodEnd);
+        this.#order(member, server, piece.splice(0, credit), member.periodEnd);
     }
   }
 
@@ -171,13 +184,13 @@ export const guessingAttack =
   (outgoing, context) => {
     const { round, received, isFirstStep, later } = context;
     const coalition = remember(context, `coalition/${round}`, () => new GuessingCoalition(context, goal));
-    if (received && received.type !== 'request') coalition.onReply(received);
+    if (received?.type === 'answer' || received?.type === 'refusal') coalition.onReply(received);
     if (!isFirstStep) return outgoing;
     context.cancel();
     coalition.members.push(context);
     for (const deltas of REQUEST_DELTAS) later(deltas, () => coalition.ask(context));
     for (const deltas of OVERDRAW_DELTAS) later(deltas, () => coalition.overdraw(context));
-    return outgoing.filter(({ bytes }) => !isOprfRequest(bytes));
+    return [...outgoing.filter(({ bytes }) => !isOprfRequest(bytes)), ...probes(context)];
   };
 
 /**
@@ -203,7 +216,7 @@ export const greedyGuesser = defineAdversary({
 
 /**
  * Pads its dataset with guessed records to obtain their OPRF outputs. On the wire it looks like an honest
- * bank, which is why a budget must not grow with the size of a dataset.
+ * bank, which is why a budget must not grow with the size of its own bank's dataset.
  */
 export const guessedRecords = defineAdversary({
   name: 'guessed-records',

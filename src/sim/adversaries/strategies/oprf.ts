@@ -12,7 +12,6 @@ import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
 import {
   batchOf,
   isFromClient,
-  isOprfRequest,
   OPRF_REFUSALS,
   type OprfClientMessage,
   type OprfMessageBody,
@@ -60,12 +59,13 @@ const SERVER_LIES = {
     ...blindEvaluate(group, shares.get(index)!, blinded.subarray(0, ELEMENT_LENGTH)),
     left: 0,
   }),
-  refusal: ({ client, server, periodEnd, version, batch }, _, { random }) => ({
+  refusal: ({ client, server, periodEnd, version, batch, used }, _, { random }) => ({
     type: 'refusal',
     client,
     server,
     version,
     batch,
+    used,
     left: 0,
     reason: random.chance(0.5) ? 'budget' : random.pick(OPRF_REFUSALS),
     periodEnd: periodEnd + random.pick([0, 1e9]),
@@ -146,7 +146,8 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
         equalBytes(body.batch, batch) &&
         body.evaluated.length === ELEMENT_LENGTH * count,
     );
-  const stolen = random.shuffle(intercepted.filter(isOprfRequest)).slice(0, REPLAYED_REQUESTS);
+  const requests = intercepted.filter((_, i) => isFromClient(bodies[i]!));
+  const stolen = random.shuffle(requests).slice(0, REPLAYED_REQUESTS);
   return [
     ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfClientMessage), context)),
     ...honestServers(context).map((to) =>
