@@ -3,6 +3,7 @@ import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { MIN_COVERAGE, runBarrier } from './barrier/run.js';
 import { type BarrierScenario, drawBarrierScenario, smallerBarrierScenarios } from './barrier/scenario.js';
+import { budgetCampaign } from './budget/run.js';
 import type { Campaign } from './campaign.js';
 import { ConsensusCampaign } from './consensus/run.js';
 import { type ConsensusScenario, drawConsensusScenario } from './consensus/scenario.js';
@@ -41,6 +42,7 @@ export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promis
   consensus,
   decisions,
   barrier,
+  budget: budgetCampaign,
   matching,
   ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
 };

@@ -59,7 +59,10 @@ describe('a local run', () => {
     ['one bank', { datasets: datasetsOf(1) }],
     ['the view of one bank', { reportOf: 'bank-2' }],
     ['the private profile', { profile: 'private' }],
-    ['an OPRF budget that must be renewed', { profile: 'private', oprfBudget: 12, oprfAllowance: 0 }],
+    [
+      'an OPRF budget that must be renewed',
+      { profile: 'private', datasets: datasetsOf(4, 4).with(0, datasetsOf(4, 12)[0]!) },
+    ],
     ['proofs', { proofs: 'required', prover: 'stand-in' }],
     ['a disclosure rate limit', { disclosureRateLimit: 0 }],
   ])('has the simulator’s result, seal and figures with %s', async (_, options) => {

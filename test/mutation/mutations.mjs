@@ -21,6 +21,7 @@ import { linear } from './mutations/linear.mjs';
 import { logReconfiguration } from './mutations/log-reconfiguration.mjs';
 import { matching } from './mutations/matching.mjs';
 import { nodes } from './mutations/nodes.mjs';
+import { oprfBudget } from './mutations/oprf-budget.mjs';
 import { oprfClient } from './mutations/oprf-client.mjs';
 import { oprfEpoch } from './mutations/oprf-epoch.mjs';
 import { oprfNode } from './mutations/oprf-node.mjs';
@@ -69,6 +70,7 @@ export const mutations = [
   ...proofs,
   ...oprfSim,
   ...oprfServer,
+  ...oprfBudget,
   ...oprfClient,
   ...linear,
   ...pbft,

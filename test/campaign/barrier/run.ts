@@ -4,7 +4,6 @@
  */
 
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { oprfLimitsFor } from '../../../src/consortium/manifest/profile.js';
 import { decodeReconfiguration } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes, fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { MAX_BACKOFF } from '../../../src/protocol/barrier/epoch-gate.js';
@@ -74,7 +73,7 @@ export class BarrierSimulation {
       terms: {
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: 'none' },
-        oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? oprfLimitsFor(100_000) : undefined,
+        oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? { minTableSize: 100_000 } : undefined,
       },
       configOf: (name) => {
         const settings = honest[banks.indexOf(name)];

@@ -54,7 +54,7 @@ describe('the scenarios of seeds', () => {
 
   it('have keys with every number of holders, and other holders in the next epoch', () => {
     const holdersIn = (epoch: number) => {
-      const scenario = { ...calm, records: 40, scattered: 0.6, oprf: { budget: 1, allowance: 1 } };
+      const scenario = { ...calm, records: 40, scattered: 0.6, oprf: {} };
       const { truth, datasets } = datasetsOf(scenario, epoch);
       return truth.entries.map(({ keyDigest }) => datasets.filter((each) => each.get(keyDigest)).length);
     };

@@ -35,7 +35,7 @@ it('an executor that cannot get the data fetches the base, and signs', () => {
 
 it.each([
   ['shared', {}],
-  ['private', { oprf: { budget: 100, allowance: 100 } }],
+  ['private', { oprf: {} }],
 ])('a history changes, removes, suspends and resets rows under the %s profile', (_, profile) => {
   const { violations, situations } = campaign.run({
     ...changing,

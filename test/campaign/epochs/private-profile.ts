@@ -43,8 +43,8 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
     byzantine,
     ...(reconfiguration && { reconfiguration: { ...reconfiguration, newKey: random.chance(0.3) } }),
     oprf: {
-      budget: 1 + random.int(2 * records),
-      allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
+      maxDailyGain: random.chance(0.6) ? 1 + random.int(records) : null,
+      minTableSize: random.chance(0.2) ? 2 * records : 0,
       epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
       maySitOut: byzantine.length < faults && !reconfiguration && !drawn.compared,
       batchSize: random.pick([3, 8, OPRF_BATCH_SIZE, OPRF_BATCH_SIZE]),

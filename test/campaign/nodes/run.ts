@@ -3,7 +3,6 @@
  * a user or a peer sees: messages, log events, and the answers of the banks' handles. Set `TRACE=1` to print the logs.
  */
 
-import { oprfLimitsFor } from '../../../src/consortium/manifest/profile.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
@@ -80,7 +79,7 @@ class NodeSimulation {
       terms: {
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: hasStatistics ? 'on' : 'none' },
-        oprf: profile === 'private' ? oprfLimitsFor(100_000) : undefined,
+        oprf: profile === 'private' ? { minTableSize: 100_000 } : undefined,
       },
       configOf: () => ({
         stopMs: PERIOD_MS,

@@ -112,8 +112,8 @@ export async function dkgAttacks(): Promise<Attacks> {
   const sharing = once(() => genesis().dkg.combine(genesis().dealings));
   const terms = (more?: Partial<OprfTerms>): OprfTerms => ({
     version: 1,
-    budget: 1,
-    allowance: 0,
+    minTableSize: 0,
+    maxDailyGain: null,
     period: 86_400,
     commitments: sharing().commitments,
     ...more,

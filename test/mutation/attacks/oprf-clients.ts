@@ -15,8 +15,8 @@ import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol
 import type { NetworkAttack, OprfNetwork, OprfReply, Tamper } from './oprf-network.js';
 import { endOf, group, noon, split } from './oprf-network.js';
 
-/** A budget for two batches of three with their check elements, and for two more inputs. */
-const TEN = { budget: 10 };
+/** A budget for four batches of three with their check elements, and for one more input. */
+const SEVENTEEN = { minTableSize: 8 };
 const HUGE = Number.MAX_SAFE_INTEGER;
 const silent = () => null;
 const refusing =
@@ -99,14 +99,14 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     ];
     for (const [i, change] of changes.entries()) {
       const isLarge = i === seed % changes.length;
-      const net = network(isLarge ? { ...TEN, faults: 2 } : TEN);
+      const net = network(isLarge ? { ...SEVENTEEN, faults: 2 } : SEVENTEEN);
       net.tamper.set(1, change);
       if (isLarge) net.tamper.set(4, changes.at(i - 1)!);
       net.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
-      const inputs = net.digests(14);
+      const inputs = net.digests(19);
       net.run(net.client.request(inputs), net.loss > 0 ? 40 : 2);
       const lacking = split(inputs)
-        .slice(0, 8)
+        .slice(0, 13)
         .filter((input) => !net.elementsByInput.has(toHex(input)));
       check(lacking.length, 0, 'covered inputs without an output');
     }
@@ -116,9 +116,9 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     network,
     check,
   }) {
-    const net = network(TEN);
+    const net = network(SEVENTEEN);
     net.tamper.set(3, refusing('budget', HUGE));
-    net.run(net.client.request(net.digests(13)));
+    net.run(net.client.request(net.digests(18)));
     const progress = () => [net.client.status.state, net.client.status.lacking];
     check(progress(), ['exhausted', 5], 'at the end of the budget');
     check(net.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
@@ -127,7 +127,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     check(progress(), ['asking', 5], 'while a server is behind');
     net.servers[2]!.advance(noon(1));
     net.run(net.client.tick());
-    check([...progress(), net.servers[2]!.usage()[0]!.total], ['done', 0, oprfCost(13, 3)], 'in the end');
+    check([...progress(), net.servers[2]!.usage()[0]!.total], ['done', 0, oprfCost(18, 3)], 'in the end');
   },
 
   'only 2f + 1 servers evaluate, and all charge once'({ network, check }) {
@@ -173,14 +173,14 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'an overstated progress report is not refunded'({ network, check }) {
-    const net = network(TEN);
+    const net = network(SEVENTEEN);
     const blinded = net.elements(1);
     const request = net.request(blinded);
     const report = { type: 'progress', sequence: 1, batch: batchId(blinded), count: 500 } as const;
     net.serve(signOprfMessage(net.party(0), { ...net.read(request), ...report }));
     net.restart(1);
     net.serve(request);
-    check(net.servers[1]!.usage()[0]!.total, 10, 'charges');
+    check(net.servers[1]!.usage()[0]!.total, 17, 'charges');
   },
 
   'a client that crashes, or gives up, pays once'({ network, check }) {
@@ -244,15 +244,15 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'an honest server cannot be framed'({ network, check, refusal }) {
-    const net = network(TEN);
-    // The budget covers ten elements, so the server never reads the last one.
-    const blinded = joinBytes([net.elements(10), new Uint8Array(32)]);
+    const net = network(SEVENTEEN);
+    // The budget covers 17 elements, so the server never reads the last one.
+    const blinded = joinBytes([net.elements(17), new Uint8Array(32)]);
     net.serve(net.request(blinded));
     const answer = net.lastSent();
     net.evaluate(1);
     const frames = {
       'a right answer': { blinded, answer },
-      'other elements': { blinded: net.elements(11), answer },
+      'other elements': { blinded: net.elements(18), answer },
       'an altered proof': { blinded, answer: answer.with(-70, answer.at(-70)! ^ 1) },
       'a refusal': { blinded, answer: net.lastSent() },
     };

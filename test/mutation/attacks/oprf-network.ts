@@ -35,7 +35,7 @@ export type Check = (actual: unknown, expected: unknown, what: string) => void;
 
 /** The parameters of a network's manifest. */
 export interface NetworkTerms
-  extends Partial<Pick<OprfTerms, 'budget' | 'allowance' | 'period' | 'version'>> {
+  extends Partial<Pick<OprfTerms, 'minTableSize' | 'maxDailyGain' | 'period' | 'version'>> {
   readonly faults?: number;
   /** Selects one of several sharings of the same key. */
   readonly sharing?: number;
@@ -55,13 +55,16 @@ export type NetworkAttack = (tools: {
 /** Returns the reply that a Byzantine server sends instead of the honest one; null drops it, undefined keeps it. */
 export type Tamper = (reply: OprfReply) => OprfMessageBody | null | undefined;
 
-export type OprfReply = Exclude<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
+export type OprfReply = Exclude<
+  OprfMessageBody,
+  { readonly type: 'request' | 'progress' | 'announcement' | 'refill' }
+>;
 type EffectOf<T> = Extract<OprfEffect, { readonly type: T }>;
 
 function createManifest({
   faults = 1,
-  budget = 100,
-  allowance = 0,
+  minTableSize = 50,
+  maxDailyGain = null,
   period = DAY,
   version = 1,
   sharing = 0,
@@ -74,7 +77,13 @@ function createManifest({
   const ordered = <T>(list: readonly T[]) => (isReversed ? list.toReversed() : list);
   const key = draw(`key ${version}`);
   const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
-  const oprf = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
+  const oprf = {
+    version,
+    minTableSize,
+    maxDailyGain,
+    period,
+    commitments: polynomial.map(group.multiplyBase),
+  };
   const { parameters, banks } = consortium.manifest;
   const body = {
     name: 'oprf',
@@ -225,6 +234,12 @@ export class OprfNetwork {
       this.#pending.splice(this.#random.bytes(1)[0]! % this.#pending.length, 1)[0]!();
     }
     if (ticks > 0 && this.client.status.state === 'asking') this.run(this.client.tick(), ticks - 1);
+  }
+
+  /** Executes a server's effects and all that follow from them. */
+  runServer(bank: number, effects: readonly OprfEffect[]): void {
+    this.#execute(bank, this.servers[bank]!, effects);
+    this.run([]);
   }
 
   #execute(bank: number, machine: OprfClient | OprfServer, effects: readonly OprfEffect[]): void {

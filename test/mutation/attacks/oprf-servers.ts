@@ -3,13 +3,14 @@ import type { OprfAnswer } from '../../../src/protocol/oprf/messages.js';
 import type { NetworkAttack, NetworkTerms } from './oprf-network.js';
 import { DAY, endOf, noon, split } from './oprf-network.js';
 
-const SMALL = { budget: 4, allowance: 3 };
+/** A bucket that holds 16 tokens, and gains 4 in each period. */
+const SMALL = { minTableSize: 0, maxDailyGain: 4 };
 
 /** Attempts of a Byzantine client to exceed its budget, or to spend another bank's. */
 export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
-  'a greedy client gets its budget each period and its allowance once'({ network, check }) {
+  'a greedy client gets a full bucket once and its gain each period'({ network, check }) {
     const net = network(SMALL);
-    check([net.evaluate(5), net.evaluate(5), net.evaluate(1)], [5, 2, 'budget'], 'granted');
+    check([net.evaluate(14), net.evaluate(5), net.evaluate(1)], [14, 2, 'budget'], 'granted');
     check(net.evaluate(1, { periodEnd: endOf(1) }), 'period', 'granted for naming the next period');
     for (const now of [noon(-1), noon(0), 1000 * endOf(0) - 1]) net.servers[1]!.advance(now);
     check(net.evaluate(1), 'budget', 'granted after the clock was set back');
@@ -20,26 +21,26 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
     check(grants, [4, 'budget'], 'granted two periods later');
     check(
       net.servers[1]!.usage()[0]!,
-      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 4 },
+      { bank: 'bank-0', used: 4, left: 0, total: 20, repeated: 0, refused: 4 },
       'metered',
     );
-    check(net.servers[1]!.usage()[2]!.left, 7, 'left to another');
+    check(net.servers[1]!.usage()[2]!.left, 16, 'left to another');
   },
 
-  'a window across a renewal holds two budgets, and no more'({ network, check }) {
-    const net = network({ budget: 4 });
+  'a window across a renewal holds a bucket and one gain, and no more'({ network, check }) {
+    const net = network(SMALL);
     const grants = [-1, 0, 1000 * DAY - 1].map((offset) => {
       net.servers[1]!.advance(1000 * endOf(0) + offset);
-      return net.evaluate(9, { periodEnd: net.servers[1]!.renewsAt / 1000 });
+      return net.evaluate(17, { periodEnd: net.servers[1]!.renewsAt / 1000 });
     });
-    check(grants, [4, 4, 'budget'], 'granted around midnight');
+    check(grants, [16, 4, 'budget'], 'granted around midnight');
   },
 
   'another period in a successor brings no renewal forward'({ network, check }) {
-    const net = network({ budget: 4 });
-    net.evaluate(4);
+    const net = network(SMALL);
+    net.evaluate(16);
     const leftUnder = (period: number, now: number) => {
-      const next = network({ budget: 4, period, sharing: 1 });
+      const next = network({ ...SMALL, period, sharing: 1 });
       next.restart(1, { counts: net.disks[1]!, now });
       return next.servers[1]!.usage()[0]!.left;
     };
@@ -52,9 +53,9 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'a request that is replayed in a later period costs nothing'({ network, check }) {
-    const net = network({ budget: 4 });
-    const [cut, refused, withheld] = [9, 1, 1].map((count) => net.request(net.elements(count)));
-    check([net.serve(cut!), net.serve(refused!)], [4, 'budget'], 'granted at first');
+    const net = network(SMALL);
+    const [cut, refused, withheld] = [21, 1, 1].map((count) => net.request(net.elements(count)));
+    check([net.serve(cut!), net.serve(refused!)], [16, 'budget'], 'granted at first');
     net.servers[1]!.advance(noon(1));
     for (const bytes of [cut, refused, withheld]) net.serve(bytes!);
     check(net.servers[1]!.usage()[0]!.left, 4, 'left after the replays');
@@ -62,7 +63,7 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
 
   'only a new key refills the counts'({ network, check }) {
     const net = network(SMALL);
-    net.evaluate(6, { sequence: Number.MAX_SAFE_INTEGER });
+    net.evaluate(15, { sequence: Number.MAX_SAFE_INTEGER });
     check(
       net.effects.map(({ type }) => type),
       ['persist', 'job', 'send'],
@@ -75,19 +76,23 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
     const rekeyed = network({ ...SMALL, version: 2 });
     for (const next of [reshared, rekeyed]) next.restart(1, { counts: net.disks[1] ?? 'new' });
     check(reshared.evaluate(9, { client: 3 }), 1, 'granted at another index after a resharing');
-    check([rekeyed.evaluate(1, { version: 1 }), rekeyed.evaluate(9)], ['key', 7], 'granted under a new key');
+    check(
+      [rekeyed.evaluate(1, { version: 1 }), rekeyed.evaluate(17)],
+      ['key', 16],
+      'granted under a new key',
+    );
   },
 
   'a repetition is free only under the same manifest'({ network, check }) {
     const net = network(SMALL);
-    const elements = net.elements(5);
+    const elements = net.elements(14);
     net.serve(net.request(elements));
     const again = (terms: NetworkTerms, client: number) => {
       const next = network({ ...SMALL, ...terms });
       next.restart(1, { counts: net.disks[1]! });
       return next.serve(next.request(elements, { client }), client);
     };
-    check(again({}, 0), 5, 'repeated after a restart');
+    check(again({}, 0), 14, 'repeated after a restart');
     check(again({ sharing: 1, isReversed: true }, 3), 2, 'repeated at other places');
     check(again({ faults: 2 }, 0), 2, 'repeated under another threshold');
     check(again({ sharing: 1 }, 0), 2, 'repeated after a refresh');
@@ -96,7 +101,7 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
   'a start under an earlier manifest does not refill a newcomer'({ network, check }) {
     const later = network({ ...SMALL, faults: 2 });
     const earlier = network(SMALL);
-    later.evaluate(6, { client: 6 });
+    later.evaluate(15, { client: 6 });
     earlier.restart(1, { counts: later.disks[1]! });
     later.restart(1, { counts: earlier.servers[1]!.counts() });
     check(later.servers[1]!.usage()[6]!.left, 1, 'left to the newcomer');

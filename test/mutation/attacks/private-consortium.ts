@@ -133,7 +133,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
     const body = {
       ...shared.body,
       parameters: { ...shared.body.parameters, ...parameters },
-      oprf: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
+      oprf: { version: 1, minTableSize: 0, maxDailyGain: null, period: 86_400, commitments },
     };
     const manifest = Manifest.assemble(
       body,

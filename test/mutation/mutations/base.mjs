@@ -3,7 +3,7 @@
 const CHANGES = { changed: 0.2, removed: 0.1, lagging: 0.4 };
 /** Three epochs on one table, whose keys change, leave and return. */
 const HISTORY = { epochs: 3, history: CHANGES };
-const OPRF = { budget: 100, allowance: 100 };
+const OPRF = {};
 /** An epoch whose seal needs the signature of an executor that was cut off. */
 const LEFT_OUT = { strategies: ['withheld-result'], awayMs: 2000, records: 8, divergence: 0.5 };
 

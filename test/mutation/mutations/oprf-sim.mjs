@@ -5,7 +5,7 @@
  *
  * @type {import('../mutation.js').EpochSettings}
  */
-const BASE = { oprf: { budget: 6, allowance: 12 } };
+const BASE = { oprf: { maxDailyGain: 6 } };
 
 /**
  * Faults in the OPRF protocol that the simulator catches in whole runs, at least one for each of its alarms.
@@ -22,7 +22,7 @@ export const oprfSim = [
     ],
     campaign: 'epochs',
     settings: { ...BASE, records: 4, strategies: ['greedy-guesser'], epochs: 2 },
-    alarm: /^budget: .*more than budget and allowance/,
+    alarm: /^budget: .*more than its budget/,
   },
   {
     name: 'oprf-sim-period-of-client',
@@ -47,14 +47,15 @@ export const oprfSim = [
       {
         file: 'protocol/oprf/budget-counts.ts',
         find: 'this.accounts = accounts;',
-        replace: 'this.accounts = accounts; for (const each of accounts) each.used = 0;',
+        replace:
+          'this.accounts = accounts; for (const each of accounts) Object.assign(each, { used: 0, tokens: peakCapacity });',
       },
     ],
     campaign: 'epochs',
     settings: {
       ...BASE,
       records: 4,
-      oprf: { budget: 6, allowance: 12, epochsPerPeriod: 3 },
+      oprf: { maxDailyGain: 6, epochsPerPeriod: 3 },
       strategies: ['greedy-guesser'],
       epochs: 3,
     },
@@ -62,13 +63,13 @@ export const oprfSim = [
   },
   {
     name: 'oprf-sim-refresh-refills',
-    fault: 'grants the allowance again under every manifest',
+    fault: 'fills the buckets again under every manifest',
     guarantee: 'budget',
     edits: [
       {
         file: 'protocol/oprf/budget-counts.ts',
         find: 'account.floor = 0;',
-        replace: 'account.floor = account.drawn = 0;',
+        replace: 'account.floor = 0; account.tokens = peakCapacity;',
       },
     ],
     campaign: 'epochs',
@@ -78,7 +79,7 @@ export const oprfSim = [
       strategies: ['greedy-guesser'],
       reconfiguration: { joining: 0, leaving: [], rekeyed: [], late: [] },
     },
-    alarm: /^budget: .*more than budget and allowance/,
+    alarm: /^budget: .*more than its budget/,
   },
   {
     name: 'oprf-sim-request-unsigned',
@@ -105,7 +106,7 @@ export const oprfSim = [
     settings: {
       ...BASE,
       records: 4,
-      oprf: { budget: 6, allowance: 12, epochsPerPeriod: 100 },
+      oprf: { maxDailyGain: 6, epochsPerPeriod: 100 },
       strategies: ['budget-thief'],
       reconfiguration: { joining: 0, leaving: [], rekeyed: [], late: [] },
     },
@@ -173,7 +174,7 @@ export const oprfSim = [
     settings: {
       ...BASE,
       records: 4,
-      oprf: { budget: 6, allowance: 12, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] },
+      oprf: { maxDailyGain: 6, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] },
     },
     alarm: /^budget: .*asks for/,
   },
@@ -294,7 +295,7 @@ export const oprfSim = [
       },
     ],
     campaign: 'epochs',
-    settings: { ...BASE, strategies: ['greedy'], divergence: 0.3, oprf: { budget: 6, allowance: 64 } },
+    settings: { ...BASE, strategies: ['greedy'], divergence: 0.3, oprf: { maxDailyGain: 6 } },
     alarm: /^confidentiality:/,
   },
 ];

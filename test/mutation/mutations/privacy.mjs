@@ -12,7 +12,7 @@ const BASE = {
   disputed: 0,
   scattered: 1,
   absence: 'abstain',
-  oprf: { budget: 32, allowance: 32 },
+  oprf: {},
 };
 
 /**

@@ -93,7 +93,7 @@ describe('an epoch with OPRF outputs', () => {
         schema,
         suite,
         random: new Random(1),
-        oprf: { budget: 1, allowance: 0 },
+        oprf: {},
       }).manifest,
       (await datasetsOutcome({ ...four, statistics: 'on' })).report,
     ];

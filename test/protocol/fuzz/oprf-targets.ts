@@ -45,7 +45,7 @@ function createConsortium(schema: Schema, suite: Suite) {
     ...setupKeys(suite.bls, member.secrets, member.id, filled(0)),
     keyOffer: createDkgOffer(member.id, member, null, member.secrets, suite.identity),
   }));
-  const oprf = { version: 1, budget: 10, allowance: 0 };
+  const oprf = { version: 1 };
   const parameters = DEFAULT_PARAMETERS;
   const proposal = proposeManifest({ name: 'oprf', faults: 1, schema, parameters, banks, oprf }, suite.bls);
   const reveals = members.map((member, i) =>
@@ -125,18 +125,26 @@ function evaluationTargets(
   const { oprfOutput } = verifyOprfTranscript(manifest, transcript);
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
+  const figures = { need: 9, periodNeed: 9, tableSize: 4, wantsReply: true };
+  const announcement = signOprfMessage(party(CLIENT), {
+    ...report,
+    type: 'announcement',
+    server: 1,
+    ...figures,
+  });
+  const refill = signOprfMessage(party(BYZANTINE), { ...right, type: 'refill' });
   return [
     coded('OPRF message', oprfMessageCodec, [requests[0]!.bytes, progress, acknowledgement, ...answers], {
       weight: CHEAP,
     }),
-    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes, progress], {
+    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes, progress, announcement], {
       weight: SIGNED,
       check: ({ body }) => unthrowing(() => serve(1, signOprfMessage(party(CLIENT), body))),
     }),
     coded(
       'OPRF reply, received',
       oprfMessageCodec,
-      [answers[BYZANTINE]!, signOprfMessage(party(BYZANTINE), refusal)],
+      [answers[BYZANTINE]!, signOprfMessage(party(BYZANTINE), refusal), refill],
       {
         weight: SIGNED,
         check: ({ body }) =>

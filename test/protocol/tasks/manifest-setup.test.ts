@@ -54,19 +54,18 @@ describe('the setup of a manifest', () => {
       for (const [i, { oprfShare }] of setups.entries())
         expect(isShareOf(manifest.oprf!, manifest.indexOf(BANKS[i]!), oprfShare!)).toBe(true);
     };
-    const first = await startAll(() => ({ records: 100_000 }));
-    expect(first[0]!.privacyNotice[1]).toContain('7,500 guesses a day');
+    const first = await startAll(() => ({}));
+    expect(first[0]!.privacyNotice[1]).toContain('3,225 guesses in one day');
     const manifest = await loadManifest(manifestDocument(complete(first)));
     expect(manifest).toMatchObject({ name: 'Four', faults: 1, profile: 'private', dryRun: false });
     expectShares(manifest, first);
 
     const second = await startAll((i) => ({
-      records: 200_000,
       predecessor: { manifest, oprfShare: first[i]!.oprfShare },
     }));
     const successor = complete(second);
     expectCompatibleSuccessor(manifest, successor);
-    expect(successor.oprf).toMatchObject({ version: 1, budget: 10_000 });
+    expect(successor.oprf).toMatchObject({ version: 1, minTableSize: 0, maxDailyGain: null });
     expect(successor.oprf!.commitments[0]).toEqual(manifest.oprf!.commitments[0]);
     expectShares(successor, second);
   });
@@ -78,7 +77,6 @@ describe('the setup of a manifest', () => {
   });
 
   it.each([
-    ['PROFILE_RECORDS_MISSING', {}],
     ['TOO_MANY_FAULTS', { ...SHARED, faults: 2 }],
     ['SETUP_BANK_UNKNOWN', { ...SHARED, bank: 'centre' }],
   ])('refuses bad terms with %s before anything is sent', async (code, terms) => {

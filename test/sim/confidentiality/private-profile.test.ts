@@ -50,7 +50,7 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
     suite,
     seed: 1,
     parameters,
-    oprf: profile === 'private' ? { budget: 8, allowance: 32 } : undefined,
+    oprf: profile === 'private' ? {} : undefined,
     checkPrivacy: true,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });

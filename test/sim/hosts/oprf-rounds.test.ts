@@ -21,6 +21,7 @@ import { type GeneratedPlanOptions, simulationReport } from '../../../src/sim/si
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario, ON_OPENINGS } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
+import { datasetsOutcome } from '../../sim/remembered.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
 import {
@@ -34,7 +35,7 @@ import {
 } from '../simulate/disputed-fixture.js';
 
 const alike = (banks: number, records: number) => datasetsOf(banks, records, (truth) => truth);
-const AMPLE = { budget: 4, allowance: 40 };
+const DEFAULT_LIMITS = {};
 
 describe('OPRF outputs ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
@@ -48,7 +49,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       latencyMs: { min: 9, max: 9 },
       jitterMs: 0,
     };
-    const [open, quorum] = [undefined, AMPLE].map((oprf) => {
+    const [open, quorum] = [undefined, DEFAULT_LIMITS].map((oprf) => {
       const { simulation, record } = run(datasets(1n), {
         oprf,
         network,
@@ -72,43 +73,44 @@ describe('OPRF outputs ahead of an epoch', () => {
 
   it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
     const crashes = [0, 1, 2].map((bank) => ({ bank, step: 2 + bank, share: 0.5, downMs: 300 }));
-    const { simulation, record } = run(alike(4, 3), {
-      oprf: { budget: 3, allowance: 3, batchSize: 2, crashes },
+    const { simulation, record } = run(alike(4, 6), {
+      oprf: { maxDailyGain: 3, batchSize: 2, crashes },
       network: networkPreset('partition', { banks: 4 }),
     });
-    expect(record.oprf).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
-    expect([sortedRows(record.sealed[0]!.outcome!).length, simulation.checker.violations]).toEqual([3, []]);
+    expect(record.oprf).toMatchObject({ crashes: 6, got: [12, 12, 12, 12], periodsWaited: 1 });
+    expect([sortedRows(record.sealed[0]!.outcome!).length, simulation.checker.violations]).toEqual([6, []]);
   });
 
-  it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
-    const { simulation, record } = run(alike(4, 1), {
-      oprf: { budget: 3, allowance: 0, maySitOut: true },
+  it('delay the epoch on a day on which all banks exceed the ceiling, and the chain goes on', () => {
+    const { simulation, record } = run(alike(4, 7), {
+      oprf: { maxDailyGain: 3, maySitOut: true },
     });
-    const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
-    expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 2, 0]);
-    expect(records.map(({ sealed }) => sortedRows(sealed[0]!.outcome!).length)).toEqual([1, 5, 5]);
+    const changed = datasetsOf(4, 7, (truth) => truth.with(AMOUNT, 1n));
+    const records = [record, simulation.runEpoch(changed), simulation.runEpoch(changed)];
+    expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 1, 0]);
+    expect(records.map(({ sealed }) => sortedRows(sealed[0]!.outcome!).length)).toEqual([7, 7, 7]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
     expect(simulation.checker.violations).toEqual([]);
   });
 
   it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
-    const datasets = datasetsOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
-    const { simulation, record } = run(datasets, { oprf: { budget: 3, allowance: 0, maySitOut: true } });
+    const datasets = datasetsOf(4, 10, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(datasets, { oprf: { maxDailyGain: 3, maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
     const records = [record, simulation.runEpoch(datasets), simulation.runEpoch(datasets)];
     expect(records.map(({ oprf }) => [oprf!.periodsWaited, oprf!.sittingOut, oprf!.got[2]])).toEqual([
+      [0, [2], 16],
       [0, [2], 3],
-      [0, [2], 3],
-      [0, [], 2],
+      [0, [], 1],
     ]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.join())).toEqual(['0,1,3', '0,1,3', '0,1,2,3']);
     expect(simulation.checker.violations).toEqual([]);
   });
 
   it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
-    const datasets = datasetsOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const datasets = datasetsOf(4, 9, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
     const { simulation, record } = run(datasets, {
-      oprf: { budget: 3, allowance: 0, maySitOut: true },
+      oprf: { maxDailyGain: 3, maySitOut: true },
       byzantine: { 3: 'silent' },
     });
     expect(record).toMatchObject({ complete: true, oprf: { periodsWaited: 1, sittingOut: [] } });
@@ -122,10 +124,10 @@ describe('OPRF outputs ahead of an epoch', () => {
     'under a successor (new key: %s) are asked again %i times, and a former share makes none',
     (newKey, asked) => {
       const datasets = alike(4, 2);
-      const first = simulationOf(datasets, { oprf: AMPLE });
+      const first = simulationOf(datasets, { oprf: DEFAULT_LIMITS });
       const { manifest, secrets } = first.consortium;
       const ids = manifest.banks.map(({ id }) => id);
-      const same = { schema: manifest.schema, faults: 1, suite, oprf: AMPLE };
+      const same = { schema: manifest.schema, faults: 1, suite, oprf: DEFAULT_LIMITS };
       const keys = secrets.map((each) => keysFrom(suite.bls, each));
       const next = new SimulatedConsortium(
         {
@@ -184,7 +186,9 @@ describe('attacks on the OPRF', () => {
     );
     return { ...oprf.at(-1)!, violations, sent };
   }
-  const TIGHT = { budget: 3, allowance: 1 };
+  const TIGHT = { maxDailyGain: 3 };
+  /** The capacity of the smallest bucket. */
+  const FULL = 16;
   const made = new Map<number, Consortium>();
   function consortiumOf(banks: number): Consortium {
     const ids = Array.from({ length: banks }, (_, i) => `bank-${i}`);
@@ -202,12 +206,12 @@ describe('attacks on the OPRF', () => {
   }
 
   it.each([
-    [4, 1, 2, 10],
-    [7, 2, 1, 13],
+    [4, 1, 2, 28],
+    [7, 2, 1, 53],
   ])(
     'of %i banks %i greedy guessers test in %i epochs exactly the bound of %i',
     (banks, faults, epochs, bound) => {
-      expect(guessBound(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
+      expect(guessBound(banks, faults, FULL + (epochs - 1) * TIGHT.maxDailyGain)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
         byzantineOutputs: bound,
         guesses: bound,
@@ -217,7 +221,7 @@ describe('attacks on the OPRF', () => {
   );
 
   it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
-    const bound = guessBound(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
+    const bound = guessBound(4, 1, FULL + 3 * TIGHT.maxDailyGain);
     expect(rounds(4, 1, resolveAdversary('greedy-guesser'), 20, 5)).toMatchObject({
       periods: 4,
       guesses: bound,
@@ -227,7 +231,9 @@ describe('attacks on the OPRF', () => {
 
   it('ring the alarm when they are one more than f', () => {
     expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations).toEqual([
-      'guessing: epoch 0: Byzantine banks can test 16 guesses, where 6 is the bound',
+      // Their false announcements are believed too.
+      ...new Array(4).fill(expect.stringMatching(/^budget: .* more than its budget$/)),
+      'guessing: epoch 0: Byzantine banks can test 80 guesses, where 24 is the bound',
     ]);
     expect(rounds(4, 2, resolveAdversary('silent'))).toMatchObject({
       got: [0, 0, 0, 0],
@@ -271,22 +277,22 @@ describe('attacks on the OPRF', () => {
             : [],
         ),
       );
-    // Two OPRF outputs and their check cost three of four evaluations.
-    expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([1]), new Set()]);
-    expect([left('refusal', 2), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
+    // Two OPRF outputs and their check cost three evaluations.
+    expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([FULL - 3]), new Set()]);
+    expect([left('refusal', 2), violations]).toEqual([new Set([FULL]), []]);
   });
 
   it.each(['guessed-records', 'false-oprf-element'])(
     '%s gets no more than its budget, and changes no row',
     (name) => {
       const { simulation, record } = run(alike(4, 5), {
-        oprf: { budget: 12, allowance: 0 },
+        oprf: DEFAULT_LIMITS,
         byzantine: { 3: name },
       });
       const outcome = record.sealed[0]!.outcome!;
       const { breaks } = outcome;
       const rows = sortedRows(outcome);
-      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 12);
+      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 16);
       expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
       expect(rows.map(({ values }) => values)).toEqual(
         record.datasets[0]!.entries.map(({ values }) => values),
@@ -305,7 +311,7 @@ describe('attacks on the OPRF', () => {
       records: 10,
       disputed: 0.5,
       byzantine: [{ bank: 4, strategies, trigger: { kind: 'always' } }],
-      oprf: { budget: 30, allowance: 90 },
+      oprf: { minTableSize: 57 },
     });
     expect(verdict.violations).toEqual([]);
     expect(verdict.acted).toContain('padded-inclusion-request');
@@ -318,7 +324,7 @@ describe('attacks on the OPRF', () => {
       byzantine: [
         { bank: 3, strategies: ['guessed-records', 'false-row-commitment'], trigger: { kind: 'always' } },
       ],
-      oprf: { budget: 4, allowance: 24 },
+      oprf: { minTableSize: 13 },
     });
     expect(verdict.violations).toEqual([]);
   });
@@ -342,7 +348,7 @@ describe('a leader with a share and all the hashing it wants', () => {
   );
   const search = new GuessSearch(candidates, suite.ristretto);
 
-  function attack(limits?: typeof AMPLE) {
+  function attack(limits?: typeof DEFAULT_LIMITS) {
     const leader = simulationOf(datasets).chainOf(0).schedule[0]!;
     const evaluated = new Map<string, Uint8Array>();
     const oprf = guessingAttack({
@@ -376,7 +382,7 @@ describe('a leader with a share and all the hashing it wants', () => {
   });
 
   it('recovers exactly what it had evaluated under the private profile, and all only with 2f + 1 shares', () => {
-    const { secrets, evaluated, recovered } = attack({ budget: 9, allowance: 7 });
+    const { secrets, evaluated, recovered } = attack(DEFAULT_LIMITS);
     const paid = secrets.filter((digest) => evaluated.has(digest));
     expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
     expect(recovered({ bought: evaluated })).toEqual(paid);
@@ -390,7 +396,7 @@ describe('the search for leaks under the private profile', () => {
     const datasets = datasetsOf(4, 6, (truth, i, bank) =>
       i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
     );
-    const transcript = transcriptOf(datasets, { oprf: AMPLE });
+    const transcript = transcriptOf(datasets, { oprf: DEFAULT_LIMITS });
     const search = new CoalitionSearch(transcript);
     expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
     const plain = datasets[0]!.entries.find(({ keyDigest }) => !datasets[1]!.get(keyDigest))!;
@@ -412,31 +418,31 @@ describe('the search for leaks under the private profile', () => {
 
 describe('the OPRF report', () => {
   it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
-    const report = await simulationReport({
-      banks: 4,
-      records: 4,
-      divergence: 0,
+    const tables = datasetsOf(4, 9, (truth, i, bank) => (i === 0 || bank === 0 ? truth : null));
+    const { report } = await datasetsOutcome({
+      schema: POSITIONS,
+      datasets: tables.map((dataset, i) => ({ id: `bank-${i + 1}`, dataset })),
+      seed: 1,
       profile: 'private',
-      oprfBudget: 4,
-      oprfAllowance: 2,
+      oprfMaxDailyGain: 4,
     });
     expect(report).toMatchObject({
       violations: [],
-      accuracy: 1,
-      oprf: { messages: 56, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
+      agreement: true,
+      oprf: { messages: 62, periodsWaited: 1, bound: { perPeriod: 34, soFar: 34 } },
     });
-    expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
+    expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 18, got: 18 });
     const table = JSON.stringify(oprfTable(report));
-    expect(table).toContain('1 Byzantine bank can test 6 a day, 15 in all so far');
+    expect(table).toContain('1 Byzantine bank can test 34 a day, 34 in all so far');
     expect(table).toContain('Delayed: by 1 renewal of the budget');
   });
 
   it.each([
     { profile: 'closed' },
-    { oprfBudget: 5 },
-    { profile: 'private', oprfBudget: 0 },
-    { profile: 'private', oprfAllowance: -1 },
-    { profile: 'private', records: 60, oprfBudget: 1, oprfAllowance: 0 },
+    { oprfMaxDailyGain: 5 },
+    { profile: 'private', oprfMaxDailyGain: 0 },
+    { profile: 'private', oprfMinTableSize: -1 },
+    { profile: 'private', records: 300, epochs: 2, change: 1, oprfMaxDailyGain: 1 },
     { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
     await expect(
