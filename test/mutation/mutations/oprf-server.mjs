@@ -12,6 +12,12 @@ export const oprfServer = [
     guarantee: 'the bound on guesses',
     edits: [
       { file: 'protocol/oprf/server.ts', find: '0), this.#counts.left(client))', replace: '0), count)' },
+      // A negative number of tokens could not be stored.
+      {
+        file: 'protocol/oprf/budget-counts.ts',
+        find: 'account.tokens -= count;',
+        replace: 'account.tokens = Math.max(0, account.tokens - count);',
+      },
     ],
     campaign: 'oprf-protocol',
     attack: 'a greedy client',
@@ -22,7 +28,11 @@ export const oprfServer = [
     fault: 'evaluates a whole batch that the budget covers only in part',
     guarantee: 'the bound on guesses',
     edits: [
-      { file: 'protocol/oprf/server.ts', find: 'ELEMENT_LENGTH * charged.paid', replace: 'blinded.length' },
+      {
+        file: 'protocol/oprf/server.ts',
+        find: 'ELEMENT_LENGTH * charged.paid',
+        replace: 'body.blinded.length',
+      },
     ],
     campaign: 'oprf-protocol',
     attack: 'a greedy client',
