@@ -23,6 +23,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import {
   acceptedFigure,
+  confirmedPart,
   EMPTY_TALLY,
   type NeedFigures,
   type NeedTally,
@@ -216,6 +217,8 @@ export class BudgetCounts {
       for (const account of accounts) {
         account.floor = 0;
         account.recent.length = 0;
+        // The announcements of past intruders would otherwise add up to f + 1.
+        if (account !== accounts[bank]) account.tally = confirmedPart(account.tally, current);
       }
     this.accounts = accounts;
     const { version, commitments, period } = this.#terms;

@@ -82,6 +82,24 @@ export const realigned = (tally: NeedTally, credited: number): NeedTally => ({
 });
 
 /**
+ * Returns a tally without the part that exceeds the accepted figures. An honest bank restores that part with its
+ * next announcement.
+ */
+export function confirmedPart(
+  tally: NeedTally,
+  accepted: { readonly tableSize: number; readonly need: number; readonly credited: number },
+): NeedTally {
+  const unconfirmed = Math.max(0, tally.creditable - accepted.credited);
+  return {
+    ...tally,
+    need: Math.max(0, tally.need - unconfirmed),
+    periodNeed: Math.min(tally.periodNeed, accepted.need),
+    tableSize: Math.min(tally.tableSize, accepted.tableSize),
+    creditable: tally.creditable - unconfirmed,
+  };
+}
+
+/**
  * Returns the larger of a server's own figure and the (f + 1)-th highest of all. Some honest bank has at least that
  * figure, and neither idle nor Byzantine banks can hold it below what f + 1 honest banks have.
  */

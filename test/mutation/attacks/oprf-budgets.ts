@@ -106,6 +106,21 @@ export const attacksOnBudgets: Readonly<Record<string, NetworkAttack>> = {
     check(bucket.hear([0, 2], 160, { periodNeed: 20 }).nextDay().drain(), 21 + 16, 'for new need');
   },
 
+  'an intruder leaves no figures behind for the next manifest'({ network, check }) {
+    const lie = 1_000_000;
+    const before = emptied(network(DEFAULTS)).hear([3], lie, { tableSize: lie }).hear([0], 40);
+    before.drain();
+    const after = new Bucket(network({ ...DEFAULTS, sharing: 1 })).restart(before.net.disks[1]!);
+    check(after.hear([2], lie, { tableSize: lie }).drain(), 0, 'for one intruder under each manifest');
+  },
+
+  'unconfirmed need counts when it is announced again under the next manifest'({ network, check }) {
+    const before = emptied(network(DEFAULTS)).hear([0], 100).hear([2], 40);
+    before.drain();
+    const after = new Bucket(network({ ...DEFAULTS, sharing: 1 })).restart(before.net.disks[1]!);
+    check(after.hear([0, 2], 100).drain(), 63, 'for the rest');
+  },
+
   'a newcomer starts with a full bucket'({ network, check }) {
     const { net } = emptied(network(DEFAULTS));
     const next = network({ ...DEFAULTS, faults: 2 });

@@ -16,6 +16,21 @@ export const oprfBudget = [
     alarm: /^at first/,
   },
   {
+    name: 'oprf-budget-keeps-old-lies',
+    fault: 'keeps unconfirmed announcements under a new manifest',
+    guarantee: 'the bound on guesses',
+    edits: [
+      {
+        file: 'protocol/oprf/budget-counts.ts',
+        find: 'confirmedPart(account.tally, current)',
+        replace: 'account.tally',
+      },
+    ],
+    campaign: 'oprf-protocol',
+    attack: 'an intruder leaves',
+    alarm: /^for one intruder/,
+  },
+  {
     name: 'oprf-budget-no-margin',
     fault: 'gains one token for each evaluation of need',
     guarantee: 'no honest bank waits',
