@@ -5,6 +5,7 @@ import type { Receiver } from '../../host/inbox.js';
 import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
+import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
@@ -195,8 +196,9 @@ export class OprfClientHost {
           quietMs: 0,
           refusedMs: 0,
         };
+        const effects = ask(this.#task);
         this.#scheduleTick(this.#task);
-        return ask(this.#task);
+        return effects;
       };
       this.host.call({ type: 'action', act }).catch(reject);
     });
@@ -219,9 +221,11 @@ export class OprfClientHost {
     const { state, renewsAt } = this.#client.status;
     const isExhausted = state === 'exhausted' && renewsAt !== null;
     task.isPaused = isExhausted;
+    // Full batches queue for seconds at busy servers, and a retry sends each of them to every server.
+    const leastPause = task.total < OPRF_BATCH_SIZE ? 2 * parameters.delta : this.#patienceMs / 3;
     const pause = isExhausted
       ? Math.min(Math.max(2 * parameters.delta, renewsAt - now()), MAX_PAUSE * this.#patienceMs)
-      : Math.min(Math.max(2 * parameters.delta, task.quietMs), this.#patienceMs / 3);
+      : Math.min(Math.max(leastPause, task.quietMs), this.#patienceMs / 3);
     const tick = (): OprfEffect[] => {
       if (task !== this.#task) return [];
       if (isExhausted) {

@@ -133,6 +133,16 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same((await harness.within(first))?.obtained, 24, 'termination: a lost announcement stops a bank');
   },
 
+  async 'busy servers get time for a full batch before it is sent again'(harness) {
+    await harness.open(0, { share: null, patienceMs: 30_000 });
+    let sent = 0;
+    harness.passes = () => Boolean(++sent);
+    await harness.evaluate(datasetOf(256), 9000);
+    same(sent, 3, 'waste: a batch was repeated while servers may be evaluating it');
+    await harness.pass(2000);
+    same(sent, 6, 'termination: a batch was not repeated');
+  },
+
   async 'a bank with amnesia takes its counts for lost'(harness) {
     await harness.openAll();
     harness.banks[1]!.hasAmnesia = true;
