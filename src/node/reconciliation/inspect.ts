@@ -92,17 +92,19 @@ async function checkOprfBudget(
   const takes = `the export takes ${grouped(needed)} OPRF evaluations`;
   const obtainable = saved + growth + (maxDailyGain ?? needed);
   const alone = Math.min(saved, capacity);
+  const floor = Math.min(dailyFloor(tableSize), maxDailyGain ?? Number.POSITIVE_INFINITY);
+  // The bank's own server also credits changes that no other bank has, so the others may hold far fewer tokens.
+  const dependable = sealedRows === 0 ? alone : Math.min(alone, floor);
   if (needed > obtainable) {
     checked.report(
       'data.source',
       `${takes}, and this bank can obtain at most ${grouped(obtainable)} in this period: check that the export is right; then wait, or agree on a manifest with a higher "oprfMaxDailyGain"`,
     );
-  } else if (needed > alone) {
-    const floor = Math.min(dailyFloor(tableSize), maxDailyGain ?? Number.POSITIVE_INFINITY);
+  } else if (needed > dependable) {
     const otherwise =
       sealedRows === 0
         ? 'If their tables are smaller, agree on "oprfMinTableSize"'
-        : `Otherwise it has about ${grouped(alone)}, gains ${grouped(floor)} ${perPeriod(period)}, and skips epochs meanwhile`;
+        : `Otherwise it has up to about ${grouped(alone)}, gains ${grouped(floor)} ${perPeriod(period)}, and skips epochs while it is short`;
     options.onNotice?.(
       `${takes}, which this bank obtains once the other banks' exports take as many. ${otherwise}`,
     );

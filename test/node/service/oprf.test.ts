@@ -233,6 +233,16 @@ describe('nodes under the private profile', () => {
       );
     });
 
+    it('are warned by node check although their own server has the tokens', async () => {
+      await world.configure({ oprfThreads: 0 });
+      install(found(undefined, false, 20), 'manifest.json');
+      for (const bank of BANKS) world.write(`${bank}/data.csv`, 'k,v\n100,x\n');
+      await world.start(BANKS, { log: 'new' });
+      world.request(BANKS);
+      await world.sealed(BANKS, 0);
+      expect(await findingsWith(nineOf('x'))).toMatch(/^notice: .* 19 OPRF.*up to about/);
+    });
+
     it('alone join at once under a successor with a minimum table size', async () => {
       await startWithShort(['a']);
       install(found(first, false, 20), 'successors/1.manifest.json');
