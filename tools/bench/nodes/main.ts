@@ -70,7 +70,7 @@ const sharedProfile = ({ folder }: Built) =>
 async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
   const consortium = new Consortium(join(scratch, name), setup);
   await consortium.create();
-  if ('records' in setup.terms) await seedElements(consortium);
+  if ('profile' in setup.terms && setup.terms.profile === 'private') await seedElements(consortium);
   try {
     await consortium.start();
     return await use(consortium);
