@@ -13,7 +13,7 @@ export interface OprfLimits {
   readonly minTableSize?: number | undefined;
   /**
    * The most tokens that a bucket gains in one period, from 1 to 2^32 − 1, for a consortium that prefers stopping to
-   * more guesses. The default, null, sets no ceiling.
+   * more guesses. Capacity that a growing table adds is exempt. The default, null, sets no ceiling.
    */
   readonly maxDailyGain?: number | null | undefined;
   /** The length of the budget's day in seconds, by each server's own clock, from 1 to 2^32 − 1. The default is 86,400. */
