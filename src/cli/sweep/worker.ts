@@ -2,8 +2,8 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import type { SweepPoint } from '../../report/model/sweep.js';
-import type { RunSettings } from '../../sim/sweep/grid.js';
+import type { PointSettings } from '../../sim/sweep/grid.js';
 import { PointRunner } from '../../sim/sweep/point-runner.js';
 
-const runner = new PointRunner(workerData as RunSettings);
+const runner = new PointRunner(workerData as PointSettings);
 parentPort!.on('message', async (point: SweepPoint) => parentPort!.postMessage(await runner.measure(point)));

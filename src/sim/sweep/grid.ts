@@ -52,10 +52,10 @@ export interface SweepOptions {
 }
 
 /** The settings that all runs of a sweep share. */
-export type RunSettings = Required<Pick<SweepOptions, 'seed' | 'epochs' | 'churn'>>;
+export type PointSettings = Required<Pick<SweepOptions, 'seed' | 'epochs' | 'churn'>>;
 
 /** The validated points of a sweep, in the order of its rows. */
-export interface Grid extends RunSettings {
+export interface Grid extends PointSettings {
   readonly points: readonly SweepPoint[];
 }
 
@@ -130,7 +130,7 @@ export function planGrid(options: SweepOptions): Grid {
  */
 export function estimatedSeconds(
   { banks, records, divergence, disputed, profile }: SweepPoint,
-  { epochs, churn }: RunSettings,
+  { epochs, churn }: PointSettings,
 ): number {
   const signatures = 0.03 * banks + 0.006 * banks ** 2;
   const datasets = 5e-5 * banks * records;

@@ -5,7 +5,7 @@ import { TruthCache } from '../datasets/generate.js';
 import { lowerBounds } from '../metrics/measure.js';
 import { planOnGeneratedData } from '../simulate/generated-plan.js';
 import { MeasuredConsortium } from '../simulate/measured-consortium.js';
-import type { RunSettings } from './grid.js';
+import type { PointSettings } from './grid.js';
 
 /**
  * Measures points of a sweep, and keeps what the next point can use again: the banks' keys, the generated table and
@@ -16,7 +16,7 @@ export class PointRunner {
   readonly #truths = new TruthCache();
   readonly #baselines = new BaselineCounter();
 
-  constructor(private readonly settings: RunSettings) {}
+  constructor(private readonly settings: PointSettings) {}
 
   /** Runs the epochs of a point under the invariant checker, and counts the baselines on the same datasets. */
   async measure(point: SweepPoint): Promise<SweepRow[]> {
