@@ -139,7 +139,6 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
     world.write('consortium.json', {
       schema: 'schema.json',
-      records: 100,
       banks,
       epochs: { gatherMs: 600_000 },
     });

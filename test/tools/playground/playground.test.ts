@@ -53,7 +53,7 @@ describe('the gallery says what happens', () => {
     ['Partition', /tears.*heals.*It is decided/],
     ['Collusion', /5 of 7/],
     ['Withheld slices', /Not all slices have come.*put together/],
-    ['Forged statistics', /false share of the totals/],
+    ['Forged statistics', /A message of (Bank \d) is checked and thrown out.*without the dataset of \1/],
   ])('%s', (title, story) => {
     const [trace] = tracesOf(title);
     expect(trace!.sound).toBe(true);

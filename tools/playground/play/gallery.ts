@@ -40,6 +40,6 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
   'Forged statistics': {
     attack: 'The banks add up their totals, and one hands in forged figures.',
     defence: 'They do not fit what it has signed, so the others finish without it.',
-    scenario: { byzantine: 1, strategy: 'bad-opening', lead: 'last', statistics: 'on' },
+    scenario: { banks: 5, byzantine: 1, strategy: 'bad-opening', lead: 'last', statistics: 'on' },
   },
 };
