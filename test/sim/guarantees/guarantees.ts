@@ -87,7 +87,9 @@ function smallPlaces(strategy: string, turn: number): Place[] {
   return [4, 5 + (turn % 2), 7].map((banks, i) => {
     const modes = ON_STATISTICS.has(strategy) ? (['sharing'] as const) : MODES;
     const leads = LEADERS.has(strategy) || (!FOLLOWERS.has(strategy) && (turn + i) % 2 === 0);
-    return { banks, seed: i + 1, statistics: modes[(turn + i) % modes.length]!, leads };
+    // Only a bank that discloses a disputed record has slices to corrupt, which depends on the seed.
+    const seed = strategy === 'corrupt-slices' && banks === 5 ? 5 : i + 1;
+    return { banks, seed, statistics: modes[(turn + i) % modes.length]!, leads };
   });
 }
 
