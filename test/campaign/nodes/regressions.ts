@@ -19,7 +19,6 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a bank that has missed two manifests says so, and follows once it is given the files': () => runSeed(1531),
   'a power failure while a lost log is replaced does not return a bank to the previous manifest': async () =>
     interruptRecovery(await cryptography()),
-  'a log that fails to switch on a full disk releases the links of the successor': () => runSeed(3291),
   'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': () =>
     runSeed(201928),
   'a removed bank restarts to help close the log': () => runSeed(202067),

@@ -70,9 +70,9 @@ export const nodes = [
         replace: 'this.#firstStart = this.#createFirstStart(false); this.#answer(this.#successorTicket, []);',
       },
     ],
-    campaign: 'nodes',
-    attack: 'a log that fails to switch',
-    alarm: /^termination:/,
+    campaign: 'log',
+    attack: 'a switch of manifest',
+    alarm: /^broken:/,
   },
   {
     name: 'replaced-records-resumed',

@@ -13,6 +13,7 @@ import { raft } from '../../../../src/replication/core/raft/raft.js';
 import { type AuditAnchor, anchorCodec } from '../../../../src/replication/core/state/layout.js';
 import { tally } from '../../../../src/replication/sim/log/payments.js';
 import { simulatedKeys, simulatedVote } from '../../../campaign/replication/linear/keys.js';
+import { Cluster } from '../../../replication/core/host/cluster.js';
 import {
   AUTHENTICATORS,
   CONSORTIUM,
@@ -175,6 +176,24 @@ export const RECONFIGURATION_RULES: Readonly<Record<string, () => void>> = {
     );
     for (const index of [1, 2, 3]) checkpoints.onLocalCheckpoint(index, idOf(index), 0, index === 3);
     equal(signedDigests.length, 2);
+  },
+
+  'a switch of manifest is reported only once it is durable'() {
+    const cluster = new Cluster('raft', { configuration: configurationOf(0) });
+    const disk = cluster.disks[0]!;
+    const host = cluster.hosts[0]!;
+    const oldExecutor = host.executor;
+    const sync = disk.sync.bind(disk);
+    // The switch replaces the executor, so the disk fails in that very step.
+    disk.sync = () => {
+      if (host.executor !== oldExecutor) disk.failing = 'sync';
+      sync();
+    };
+    const call = cluster.reconfigure(0, successorOf(1));
+    for (const index of [1, 2, 3]) cluster.reconfigure(index, configurationOf(1));
+    cluster.run(10_000);
+    equal(cluster.failures.length, 1);
+    deepEqual(call, { error: { code: 'REPLICA_STOPPED' } });
   },
 
   'a refused consent is submitted again'() {

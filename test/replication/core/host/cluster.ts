@@ -5,6 +5,7 @@ import {
   type HostedReplicaOptions,
   type HostInput,
 } from '../../../../src/replication/core/host/hosted-replica.js';
+import type { Successor } from '../../../../src/replication/core/host/reconfiguration.js';
 import { frameLogMessage } from '../../../../src/replication/core/log/messages.js';
 import type { SignedBatch } from '../../../../src/replication/core/operations/operation.js';
 import type { OperationOutcome } from '../../../../src/replication/core/operations/outcome.js';
@@ -64,7 +65,7 @@ export class Disk extends MemoryStore {
   }
 }
 
-/** A call of `submit`, which has outcomes or an error once it has ended. */
+/** A call of `submit` or `reconfigure`, which has outcomes or an error once it has ended. */
 export interface Call {
   outcomes?: readonly OperationOutcome[];
   error?: SubmissionError;
@@ -139,6 +140,13 @@ export class Cluster {
       submissions.map((submission, i) => ({ ...submission, type: 'submit', ticket: first + i })),
     );
     return this.#calls.slice(first);
+  }
+
+  /** Consents to a successor. */
+  reconfigure(index: number, successor: Successor): Call {
+    const ticket = this.#calls.push({}) - 1;
+    this.step(index, [{ type: 'reconfigure', ticket, successor }]);
+    return this.#calls[ticket]!;
   }
 
   /** Hands a batch to a replica, as if a peer had forwarded it. */
