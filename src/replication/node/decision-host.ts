@@ -15,17 +15,7 @@ import { join } from 'node:path';
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import {
-  bool,
-  bytes,
-  decode,
-  encode,
-  list,
-  struct,
-  text,
-  u32,
-  union,
-} from '../../crypto/encoding/encoding.js';
+import { bytes, decode, encode, list, struct, u32, union } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Clock } from '../../host/clock.js';
@@ -40,21 +30,18 @@ import { ownIndex } from '../../node/epochs/own-keys.js';
 import { type StoreOptions, setAside } from '../../node/storage/store.js';
 import { type Decision, proposeDecision } from '../core/decisions/decision.js';
 import { type DecisionDocument, decisionDocument } from '../core/decisions/document.js';
+import { MAX_FETCHED } from '../core/decisions/handover.js';
 import {
-  Handover,
-  type Inventory,
-  inventoryCodec,
-  isAtLeast,
-  MAX_FETCHED,
-  MAX_INVENTORY,
-  type QuorumRanks,
-} from '../core/decisions/handover.js';
+  HandoverExchange,
+  messageCodec,
+  type QuestionMessage,
+  questionMessage,
+} from '../core/decisions/handover-exchange.js';
 import {
   byzantineRule,
   committeeOf,
   type DecisionTerms,
   type DecisionVoter,
-  type QuorumRank,
   termsCodec,
 } from '../core/decisions/terms.js';
 import type {
@@ -144,36 +131,11 @@ export const MAX_QUESTIONS = 2 * MAX_FETCHED;
 export const ROTATION_MS = 5000;
 /** The most undecided questions whose votes are resent in one interval. */
 const ROTATED_VOTES = 8;
-/** The most requests of one peer that are answered in one interval, against amplification. */
-const MAX_ANSWERS = 4;
 /** The delay of {@link DecisionHost.resend}, which limits how often a peer can cause it by reconnecting. */
 const RESEND_MS = 500;
 /** The ids of the host's own timers. The others are named by a digest. */
 const RESEND_TIMER = 'resend';
 const ROTATION_TIMER = 'rotation';
-
-/** A message of one decision, with its question. */
-interface QuestionMessage {
-  readonly id: string;
-  readonly subject: string;
-  readonly message: Uint8Array;
-}
-
-/** A request for the locks and certificates of some decisions, and possibly for the inventory of all. */
-interface HandoverRequest {
-  readonly ids: readonly string[];
-  readonly needsInventory: boolean;
-}
-
-const messageCodec = union<{ question: QuestionMessage; request: HandoverRequest; inventory: Inventory }>({
-  question: struct({
-    id: text(128, 'id'),
-    subject: text(4096, 'subject'),
-    message: bytes(1 << 24, 'message'),
-  }),
-  request: struct<HandoverRequest>({ ids: list(text(128, 'id'), MAX_FETCHED, 'ids'), needsInventory: bool }),
-  inventory: inventoryCodec,
-});
 
 const recordCodec = union<{
   entries: { readonly terms: DecisionTerms; readonly entries: Uint8Array[] };
@@ -230,9 +192,7 @@ export class DecisionHost {
     resolve(document: DecisionDocument): void;
     reject(error: unknown): void;
   }>();
-  readonly #handover: Handover;
-  /** The number of each peer's requests that were answered in this interval. */
-  readonly #answers = new Map<number, number>();
+  readonly #exchange: HandoverExchange;
   #isResendDue = false;
   #rotations = 0;
   #closing: Promise<void> | null = null;
@@ -253,11 +213,10 @@ export class DecisionHost {
       bank: index,
       sign,
       hasLostLog: logged.some(({ type }) => type === 'lost'),
-      awaitsHandover: (id, rank) => this.#awaitsHandover(id, rank),
+      awaitsHandover: (id, rank) => this.#exchange.awaits(id, rank),
     };
-    this.#handover = new Handover(this.#voter);
-    for (const record of logged)
-      if (record.type === 'handover') this.#handover.completed.add(record.position);
+    const completed = logged.flatMap((record) => (record.type === 'handover' ? [record.position] : []));
+    this.#exchange = new HandoverExchange(this.#voter, completed, () => [...this.#questions.values()]);
     this.#host = new Host<Input, Step>(
       {
         step: (inputs) => inputs.flatMap((input) => this.#handle(input)),
@@ -385,7 +344,7 @@ export class DecisionHost {
 
   #stateOf({ decision, terms, invited, sender }: Question): HostedDecision {
     const { result, rank } = decision;
-    const awaitsHandoverFrom = result.certificate ? [] : this.#handover.awaited(terms.id, rank);
+    const awaitsHandoverFrom = result.certificate ? [] : this.#exchange.handover.awaited(terms.id, rank);
     return { ...result, invited, heardFrom: sender, awaitsHandoverFrom };
   }
 
@@ -484,11 +443,9 @@ export class DecisionHost {
     const received = unlessRefused(() => decode(messageCodec, bytes));
     if (!received) return [refusal(from, '', 'the message is malformed')];
     if (received.type === 'question') return [this.#receiveQuestion(from, received)];
-    if (received.type === 'request') return this.#answer(from, received);
-    if (this.#handover.needsInventory(from)) {
-      this.#handover.receive(from, received);
-      this.resend();
-    }
+    if (received.type === 'request')
+      return [{ id: '', send: this.#exchange.answer(from, received), timers: [], output: [] }];
+    if (this.#exchange.receive(from, received)) this.resend();
     return [];
   }
 
@@ -505,50 +462,8 @@ export class DecisionHost {
     return this.#step(question, { type: 'message', from, bytes: message });
   }
 
-  /** Completes as much of the handover as possible, and requests what is still missing. */
   #continueHandover(): Step[] {
-    const { banks, bank, predecessors } = this.#voter;
-    if (!predecessors?.length) return [];
-    const ranks = this.#ranks();
-    const completed = this.#handover.complete(ranks);
-    const ids = this.#handover.nextMissing(ranks);
-    const send = [...banks.keys()].flatMap((to) => {
-      const needsInventory = this.#handover.needsInventory(to);
-      if (to === bank || (ids.length === 0 && !needsInventory)) return [];
-      return [{ to, bytes: encode(messageCodec, { type: 'request', ids, needsInventory }) }];
-    });
-    return [{ id: '', completed, send, timers: [], output: [] }];
-  }
-
-  #answer(to: number, { ids, needsInventory }: HandoverRequest): Step[] {
-    const answers = this.#answers.get(to) ?? 0;
-    if (answers >= MAX_ANSWERS) return [];
-    this.#answers.set(to, answers + 1);
-    const messages = [...this.#questions.values()]
-      .filter(({ terms }) => ids.includes(terms.id))
-      .flatMap(({ terms, decision }) =>
-        decision.quorumMessages().map((each) => questionMessage(terms, each)),
-      );
-    const inventory = needsInventory && this.#handover.inventory(this.#ranks());
-    // A shortened inventory would deny a certificate, so one that is too long is not sent.
-    if (inventory && inventory.entries.length <= MAX_INVENTORY)
-      messages.push(encode(messageCodec, { type: 'inventory', ...inventory }));
-    return [{ id: '', send: messages.map((bytes) => ({ to, bytes })), timers: [], output: [] }];
-  }
-
-  #ranks(questions: Iterable<Question> = this.#questions.values()): QuorumRanks {
-    const ranks = new Map<string, QuorumRank>();
-    for (const { terms, decision } of questions) {
-      const { rank } = decision;
-      if (rank && (rank.isCertificate || !isAtLeast(ranks.get(terms.id), rank))) ranks.set(terms.id, rank);
-    }
-    return ranks;
-  }
-
-  #awaitsHandover(id: string, rank: QuorumRank | undefined): boolean {
-    // Inventories name only ids, so a subject yields to another one with a later quorum.
-    const isOutranked = !isAtLeast(rank, this.#ranks(this.#withId(id)).get(id));
-    return isOutranked || this.#handover.awaited(id, rank).length > 0;
+    return [{ id: '', ...this.#exchange.poll(), timers: [], output: [] }];
   }
 
   /** Registers a peer's question. If that peer has too many, its oldest is forgotten. */
@@ -571,7 +486,7 @@ export class DecisionHost {
   /** Resends one certificate, and the votes on a few questions whose own timers no longer do. */
   #rotate(): Step[] {
     this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
-    this.#answers.clear();
+    this.#exchange.beginInterval();
     const certified: Question[] = [];
     const stalled: Question[] = [];
     for (const question of this.#questions.values()) {
@@ -685,9 +600,6 @@ const questionOf = (decision: Decision): Question => ({
   unwritten: [],
   invited: 1,
 });
-
-const questionMessage = ({ id, subject }: DecisionTerms, message: Uint8Array): Uint8Array =>
-  encode(messageCodec, { type: 'question', id, subject, message });
 
 const hostError = (detail: DecisionHostError, message: string): ConcordatError<DecisionHostError> =>
   new ConcordatError(detail, message);

@@ -511,8 +511,8 @@ export const decisions = [
     guarantee: 'agreement: two manifests certify opposite outcomes',
     edits: [
       {
-        file: 'replication/node/decision-host.ts',
-        find: 'this.#handover.awaited(id, rank).length > 0',
+        file: 'replication/core/decisions/handover-exchange.ts',
+        find: 'this.handover.awaited(id, rank).length > 0',
         replace: 'false',
       },
     ],
@@ -524,7 +524,7 @@ export const decisions = [
     name: 'decision-host-confirms-other-subject',
     fault: 'ignores the earlier lock of another subject',
     guarantee: 'agreement: one id is certified for two questions',
-    edits: [{ file: 'replication/node/decision-host.ts', find: 'isOutranked ||', replace: '' }],
+    edits: [{ file: 'replication/core/decisions/handover-exchange.ts', find: 'isOutranked ||', replace: '' }],
     campaign: 'decision-host',
     attack: 'a quorum of newcomers cannot certify another subject under a used id',
     alarm: /^agreement:/,
@@ -543,7 +543,11 @@ export const decisions = [
     fault: 'does not fetch the quorums that it lacks',
     guarantee: 'termination: old certificates do not reach a newcomer',
     edits: [
-      { file: 'replication/node/decision-host.ts', find: 'this.#handover.nextMissing(ranks)', replace: '[]' },
+      {
+        file: 'replication/core/decisions/handover-exchange.ts',
+        find: 'this.handover.nextMissing(ranks)',
+        replace: '[]',
+      },
     ],
     campaign: 'decision-host',
     attack: 'a bank fetches more certificates from f + 1 senders than it remembers questions',
@@ -553,7 +557,13 @@ export const decisions = [
     name: 'decision-host-answers-all',
     fault: 'answers every request of a handover',
     guarantee: 'amplification: one bank uses up the links',
-    edits: [{ file: 'replication/node/decision-host.ts', find: 'answers >= MAX_ANSWERS', replace: 'false' }],
+    edits: [
+      {
+        file: 'replication/core/decisions/handover-exchange.ts',
+        find: 'answers >= MAX_ANSWERS',
+        replace: 'false',
+      },
+    ],
     campaign: 'decision-host',
     attack: 'a peer that keeps asking for the inventory gets few answers',
     alarm: /^amplification:/,

@@ -1,7 +1,7 @@
 import { encode } from '../../../crypto/encoding/encoding.js';
 import type { Random } from '../../../protocol/local/random.js';
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../sim/network/world.js';
-import { inventoryCodec } from '../../core/decisions/handover.js';
+import { messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../core/decisions/votes.js';
 
@@ -70,7 +70,12 @@ export class ByzantineVoters {
    */
   node(voter: DecisionVoter, adversary: DecisionAdversary, forged: readonly Uint8Array[]): SimNode {
     const { consortiumId, predecessors = [] } = voter;
-    const denial = encode(inventoryCodec, { consortiumId, completed: [...predecessors.keys()], entries: [] });
+    const denial = encode(messageCodec, {
+      type: 'inventory',
+      consortiumId,
+      completed: [...predecessors.keys()],
+      entries: [],
+    });
     const shown = new Set<number>();
     const message = (to: number, bytes: Uint8Array): NodeEffects => {
       if (adversary === 'silent') return NO_EFFECTS;

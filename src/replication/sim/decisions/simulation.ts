@@ -1,6 +1,6 @@
-import type { StepEffects } from '../../../consortium/machine/effects.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { decode, encode } from '../../../crypto/encoding/encoding.js';
+import { decode } from '../../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Random } from '../../../protocol/local/random.js';
 import {
   type Crash,
@@ -11,7 +11,7 @@ import {
 import type { NetworkModel } from '../../../sim/network/network.js';
 import { NO_EFFECTS, type NodeEffects, World } from '../../../sim/network/world.js';
 import { type Decision, proposeDecision } from '../../core/decisions/decision.js';
-import { Handover, inventoryCodec } from '../../core/decisions/handover.js';
+import { HandoverExchange, messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../core/decisions/types.js';
 import { type DecisionChoice, DecisionContext, type DecisionVote } from '../../core/decisions/votes.js';
@@ -100,12 +100,21 @@ export class DecisionSimulation {
   }
 }
 
-type VoterStep = SimulatedStep & { readonly output: readonly DecisionOutput[] };
+type VoterStep = SimulatedStep & {
+  readonly output: readonly DecisionOutput[];
+  readonly completed?: readonly number[];
+};
+
+const EMPTY_STEP: VoterStep = { persist: [], send: [], timers: [], output: [] };
+/** The timer of the handover's intervals, which are shorter than a node's because simulated attempts are. No question has its id. */
+const INTERVAL_TIMER = { id: '', after: 250 };
 
 /** The simulated host of an honest voter. It crashes at random, and shows the votes that it signs to the checker. */
 class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   #decision!: Decision;
-  #handover!: Handover;
+  #exchange!: HandoverExchange;
+  /** The stored positions of the manifests whose handover is complete. */
+  readonly #completed: number[] = [];
 
   constructor(
     private readonly voter: DecisionVoter,
@@ -139,29 +148,35 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   /** Steps the state machine with one input. A crash while sending loses a random half of the messages. */
   protected step([input]: InputBatch<DecisionInput>): VoterStep {
     const { options } = this.simulation;
-    const { persist, send, timers, output } = this.#handle(input);
+    const step = this.#handle(input);
+    const { persist, send } = step;
     const crash = persist.length + send.length > 0 ? this.#drawCrash() : undefined;
     const surviving = crash?.during === 'send' ? send.filter(() => options.random.chance(0.5)) : send;
-    return { persist, send: surviving, timers, output, crash };
+    return { ...step, send: surviving, crash };
   }
 
-  /** Passes an input to the decision. After a change of manifest, the bank also sends its inventory with each resend. */
-  #handle(input: DecisionInput): StepEffects<DecisionOutput> {
-    const { previous, question } = this.simulation.options;
-    const { consortiumId, banks, bank } = this.voter;
-    if (previous && input.type === 'message' && equalBytes(input.bytes.subarray(0, 32), consortiumId)) {
-      this.#handover.receive(input.from, decode(inventoryCodec, input.bytes));
-      // An empty message lets the decision advance.
-      return this.#decision.step({ ...input, bytes: this.coalition.context.encode({}) });
+  /** Passes an input to the decision or, after a change of manifest, to the handover. */
+  #handle(input: DecisionInput): VoterStep {
+    if (!this.simulation.options.previous) return this.#decision.step(input);
+    if (input.type === 'resume') this.host.setTimer(INTERVAL_TIMER.id, 0);
+    if (input.type === 'timer' && input.id === INTERVAL_TIMER.id) {
+      this.#exchange.beginInterval();
+      return { ...EMPTY_STEP, ...this.#exchange.poll(), timers: [INTERVAL_TIMER] };
     }
-    const effects = this.#decision.step(input);
-    if (!previous || input.type === 'message') return effects;
-    const { rank } = this.#decision;
-    const ranks = new Map(rank ? [[question.id, rank]] : []);
-    this.#handover.complete(ranks);
-    const bytes = encode(inventoryCodec, this.#handover.inventory(ranks));
-    const inventories = [...banks.keys()].filter((to) => to !== bank).map((to) => ({ to, bytes }));
-    return { ...effects, send: [...effects.send, ...inventories] };
+    if (input.type !== 'message' || this.#decision.isOwn(input.bytes)) return this.#decision.step(input);
+    const received = unlessRefused(() => decode(messageCodec, input.bytes));
+    if (!received) return this.#decision.step(input);
+    if (received.type === 'question') return this.#decision.step({ ...input, bytes: received.message });
+    if (received.type === 'request')
+      return { ...EMPTY_STEP, send: this.#exchange.answer(input.from, received) };
+    if (!this.#exchange.receive(input.from, received)) return EMPTY_STEP;
+    // An empty message lets the decision advance.
+    return this.#decision.step({ ...input, bytes: this.coalition.context.encode({}) });
+  }
+
+  protected override write(step: VoterStep): void {
+    super.write(step);
+    this.#completed.push(...(step.completed ?? []));
   }
 
   protected onCrash(step: VoterStep, crash: Crash): void {
@@ -186,10 +201,13 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
   }
 
   #open(log: readonly Uint8Array[]): void {
-    this.#handover = new Handover(this.voter);
+    const { terms } = this.coalition.context;
+    this.#exchange = new HandoverExchange(this.voter, this.#completed, () => [
+      { terms, decision: this.#decision },
+    ]);
     const voter: DecisionVoter = {
       ...this.voter,
-      awaitsHandover: (id, rank) => this.#handover.awaited(id, rank).length > 0,
+      awaitsHandover: (id, rank) => this.#exchange.awaits(id, rank),
     };
     this.#decision = proposeDecision(voter, { ...this.simulation.options.question, log });
     this.simulation.decisions.set(this.voter.bank, this.#decision);
