@@ -5,7 +5,7 @@ import type { Receiver } from '../../host/inbox.js';
 import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
-import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
+import { defaultPatienceMs, OprfRetryTimer } from '../../protocol/oprf/timers.js';
 import { OPRF_INBOX_LIMITS, type OprfHostContext } from './context.js';
 import { OprfElementFile, split32 } from './element-file.js';
 import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
@@ -15,12 +15,6 @@ import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js
  * as `superseded` if another task was running when it began.
  */
 type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
-
-/**
- * The longest pause between retries while the budget is exhausted, in units of `patienceMs`. The client
- * retries before the announced renewal, because a server's clock may be corrected or a server repaired.
- */
-const MAX_PAUSE = 10;
 
 /**
  * A request for the evaluations that one dataset lacks or, if `dataset` is null, for the transcript of one
@@ -33,14 +27,8 @@ interface ClientTask {
   total: number;
   obtained: number;
   transcript: Uint8Array | null;
-  /** The time since a batch was last completed. */
-  quietMs: number;
-  /** The part of `quietMs` during which n − f servers replied without granting the request. */
-  refusedMs: number;
   /** The renewal time and the servers of the last `waiting` event; undefined if outputs have arrived since. */
   reported?: string | undefined;
-  /** Whether the pending tick was set for an exhausted budget. */
-  isPaused?: boolean;
 }
 
 type ClientInput =
@@ -69,6 +57,7 @@ export class OprfClientHost {
   readonly receive: Receiver;
   readonly file: OprfElementFile;
   readonly #client: OprfClient;
+  readonly #retry: OprfRetryTimer;
   readonly #patienceMs: number;
   /** The servers with an outstanding reply. Each has a timer. */
   readonly #awaited = new Set<number>();
@@ -101,7 +90,16 @@ export class OprfClientHost {
       context.createEnvironment(),
     );
     this.receive = this.host.connect(party.manifest.size, messageInput);
-    this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
+    this.#patienceMs = options.patienceMs ?? defaultPatienceMs(party.manifest);
+    this.#retry = new OprfRetryTimer(this.#client, {
+      manifest: party.manifest,
+      patienceMs: this.#patienceMs,
+      now: context.now,
+      setTimer: (after) => {
+        const task = this.#task;
+        this.#after(TICK_TIMER, after, () => (task === this.#task ? this.#retry.expire(this.#jobs > 0) : []));
+      },
+    });
   }
 
   /** Obtains the evaluations that a bank's claims lack, superseding the current task. */
@@ -186,18 +184,9 @@ export class OprfClientHost {
           return [];
         }
         this.#end('superseded');
-        this.#task = {
-          dataset,
-          resolve,
-          reject,
-          total: 0,
-          obtained: 0,
-          transcript: null,
-          quietMs: 0,
-          refusedMs: 0,
-        };
+        this.#task = { dataset, resolve, reject, total: 0, obtained: 0, transcript: null };
         const effects = ask(this.#task);
-        this.#scheduleTick(this.#task);
+        this.#retry.start(this.#task.total);
         return effects;
       };
       this.host.call({ type: 'action', act }).catch(reject);
@@ -214,34 +203,6 @@ export class OprfClientHost {
     this.#wakeWaiting();
   }
 
-  /** Schedules a retry with exponential backoff or, if the budget is exhausted, at its renewal. */
-  #scheduleTick(task: ClientTask): void {
-    const { party, now } = this.context;
-    const { faults, parameters } = party.manifest;
-    const { state, renewsAt } = this.#client.status;
-    const isExhausted = state === 'exhausted' && renewsAt !== null;
-    task.isPaused = isExhausted;
-    // Full batches queue for seconds at busy servers, and a retry sends each of them to every server.
-    const leastPause = task.total < OPRF_BATCH_SIZE ? 2 * parameters.delta : this.#patienceMs / 3;
-    const pause = isExhausted
-      ? Math.min(Math.max(2 * parameters.delta, renewsAt - now()), MAX_PAUSE * this.#patienceMs)
-      : Math.min(Math.max(leastPause, task.quietMs), this.#patienceMs / 3);
-    const tick = (): OprfEffect[] => {
-      if (task !== this.#task) return [];
-      if (isExhausted) {
-        task.quietMs = 0;
-        task.refusedMs = 0;
-      } else if (this.#jobs === 0) {
-        const hasQuorumReplied = task.quietMs > 0 && this.#client.status.silent.length <= faults;
-        task.refusedMs = hasQuorumReplied || !task.dataset ? task.refusedMs + pause : 0;
-        task.quietMs += pause;
-      }
-      this.#scheduleTick(task);
-      return this.#jobs === 0 ? this.#client.tick() : [];
-    };
-    this.#after(TICK_TIMER, pause, tick);
-  }
-
   #after(timer: string, milliseconds: number, act: () => OprfEffect[]): void {
     this.host.setTimer(timer, milliseconds, { type: 'action', act });
   }
@@ -256,8 +217,7 @@ export class OprfClientHost {
     switch (input.type) {
       case 'message': {
         const effects = this.#client.receive(input.from, input.bytes);
-        // Tokens have arrived, so a request that is lost now must not wait for the long pause.
-        if (this.#task?.isPaused && this.#client.status.state === 'asking') this.#scheduleTick(this.#task);
+        this.#retry.onMessage();
         if (effects[0]?.type !== 'dropped') this.#clearSuspicion(input.from);
         return effects;
       }
@@ -302,7 +262,8 @@ export class OprfClientHost {
       this.#end('done');
       return;
     }
-    if (status.state === 'asking' && task.refusedMs < this.#patienceMs) return;
+    const waitedMs = task.dataset ? this.#retry.refusedMs : this.#retry.quietMs;
+    if (status.state === 'asking' && waitedMs < this.#patienceMs) return;
     if (task.dataset) this.#reportWait(task, status);
     else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
   }
@@ -351,11 +312,7 @@ export class OprfClientHost {
       emit({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
     else if (effect.type === 'transcript' && task) task.transcript = effect.transcript;
     else if (effect.type === 'outputs' && task?.dataset) {
-      if (!effect.isPartial) {
-        task.quietMs = 0;
-        task.refusedMs = 0;
-        this.#scheduleTick(task);
-      }
+      this.#retry.onOutputs(effect);
       task.reported = undefined;
       emit({ type: 'progress', done: Math.min(task.obtained, task.total), total: task.total });
     }

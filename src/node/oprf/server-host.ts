@@ -8,6 +8,7 @@ import { BudgetCounts, type OprfOwnFigures } from '../../protocol/oprf/budget-co
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
 import { oprfProtocolError, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { OprfServer, type OprfUsage } from '../../protocol/oprf/server.js';
+import { OprfPollTimer } from '../../protocol/oprf/timers.js';
 import { type BankProgress, OPRF_INBOX_LIMITS, type OprfFolder, type OprfHostContext } from './context.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 import { DROP_CODES, type OprfEvent, type OprfStatus, oprfHostError } from './types.js';
@@ -64,17 +65,10 @@ export async function readOwnTokens(
   return new BudgetCounts({ manifest, bank, now }, found.counts).left(bank);
 }
 
-/** The first pause between ticks while the server refuses a bank, in Δ. It doubles, because a refusal can last for days. */
-const FIRST_TICK = 4;
-/** The longest pause between ticks, in Δ. */
-const LAST_TICK = 64;
-
 type ServerInput =
   | MessageInput
   /** The bank has read an export. */
   | { readonly type: 'figures'; readonly figures: OprfOwnFigures }
-  /** A pause of so many Δ has passed since the server refused a bank, or since its last tick. */
-  | { readonly type: 'tick'; readonly pause: number }
   /** The bank's log is about to reach `epoch`, or was found to be lost. */
   | { readonly type: 'progress'; readonly epoch: number; readonly isLoss: boolean }
   /** A job that `server` started for a client has ended. */
@@ -109,7 +103,7 @@ export class OprfServerHost {
   /** Whether the counts were already discarded for the bank's current amnesia. */
   #hasAmnesia = false;
   #ownFigures: OprfOwnFigures = { need: 0, tableSize: 0 };
-  #isTickPending = false;
+  readonly #poll: OprfPollTimer;
 
   /** @param epoch the next epoch of the bank's log */
   constructor(
@@ -128,6 +122,7 @@ export class OprfServerHost {
       context.createEnvironment(),
     );
     this.receive = this.host.connect(party.manifest.size, messageInput);
+    this.#poll = new OprfPollTimer(party.manifest, (after) => this.host.setTimer('poll', after));
     this.#share = options.share && new Uint8Array(options.share);
     this.#path = join(options.directory, 'counts');
     this.#identity = identityOf(name);
@@ -249,12 +244,7 @@ export class OprfServerHost {
       this.#ownFigures = input.figures;
       return this.#stepOf(bank, this.#server?.setOwnFigures(input.figures) ?? []);
     }
-    if (input.type === 'tick') {
-      const effects = this.#server?.tick() ?? [];
-      this.#isTickPending = false;
-      this.#scheduleTick(Math.min(2 * input.pause, LAST_TICK));
-      return this.#stepOf(bank, effects);
-    }
+    if (input.type === 'timer' && this.#server) return this.#stepOf(bank, this.#poll.expire(this.#server));
     if (input.type === 'finished' && input.server === this.#server)
       return this.#stepOf(input.client, input.server.finish(input.id, input.result));
     const empty = this.#stepOf(bank, []);
@@ -266,12 +256,6 @@ export class OprfServerHost {
     this.#discardCounts('log-lost');
     this.#startServer();
     return { ...this.#step({ type: 'figures', figures: this.#ownFigures }), mustSave: true };
-  }
-
-  #scheduleTick(pause: number): void {
-    if (this.#isTickPending || !this.#server?.isRefusing) return;
-    this.#isTickPending = true;
-    this.host.setTimer('tick', pause * this.context.party.manifest.parameters.delta, { type: 'tick', pause });
   }
 
   #stepOf(client: number, effects: readonly OprfEffect[]): ServerStep {
@@ -289,8 +273,9 @@ export class OprfServerHost {
 
   #report({ client, effects }: ServerStep): void {
     const { pool, emit } = this.context;
-    const server = this.#server!;
-    this.#scheduleTick(FIRST_TICK);
+    const server = this.#server;
+    if (!server) return;
+    this.#poll.onStep(server);
     for (const effect of effects) {
       if (effect.type === 'dropped') emit({ type: 'refused', from: client, code: DROP_CODES[effect.reason] });
       if (effect.type !== 'job') continue;

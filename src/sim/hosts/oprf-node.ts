@@ -9,6 +9,7 @@ import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
 import { isFromClient, isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import { OprfServer } from '../../protocol/oprf/server.js';
+import { defaultPatienceMs, OprfPollTimer, OprfRetryTimer } from '../../protocol/oprf/timers.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
@@ -61,10 +62,8 @@ interface OprfStep extends SimulatedStep {
   readonly done: readonly OprfEffect[];
 }
 
-/** The time without progress after which a client repeats its requests, in Δ. */
-const RETRY_DELTAS = 4;
-/** The time without progress, beyond `disruptionMs`, after which a client gives up for this round, in Δ. */
-const GIVE_UP_DELTAS = 24;
+/** The number of retries without progress, beyond `disruptionMs`, after which the round ends for a client. */
+const MAX_IDLE_RETRIES = 6;
 
 /**
  * The simulated process of one bank's OPRF server and client for one round. It starts from its storage in every round, so a budget
@@ -74,8 +73,12 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
   #server!: OprfServer;
   #client!: OprfClient;
   readonly #deltaMs: number;
-  /** The time since the client last obtained outputs. */
-  #stalledMs = 0;
+  #poll!: OprfPollTimer;
+  #retry!: OprfRetryTimer;
+  /** The sum of the server's pauses since it began to refuse. */
+  #polledMs = 0;
+  /** See {@link MAX_IDLE_RETRIES}. */
+  #idleRetries = 0;
 
   constructor(private readonly options: OprfNodeOptions) {
     super({
@@ -99,8 +102,8 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
   }
 
   protected step([input]: InputBatch<OprfInput | TimerInput>): OprfStep | null {
-    if (input.type === 'timer') return this.#retry();
-    if (input.type === 'poll') return this.#stepOf(this.#server.tick());
+    if (input.type === 'timer') return this.#onRetry();
+    if (input.type === 'poll') return this.#stepOf(this.#poll.expire(this.#server));
     if (input.type !== 'message') return this.#stepOf(this.#boot(), null, input.type === 'start');
     const { checker, party } = this.options;
     const { from, bytes, isSpoofed } = input;
@@ -108,13 +111,10 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
     checker.onDeliver(from, party.bank, bytes);
     if (received && isFromClient(received) && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
-    const wasRefusing = this.#server.isRefusing;
-    const wasExhausted = this.#client.status.state === 'exhausted';
     const effects = this.#runJobs(machine, machine.receive(from, bytes));
-    // A real node polls for as long as it refuses. A round must end, so this one polls once, after the disruption.
-    if (!wasRefusing && this.#server.isRefusing)
-      this.host.setTimer('poll', this.options.disruptionMs + RETRY_DELTAS * this.#deltaMs, { type: 'poll' });
-    if (wasExhausted && this.#client.status.state === 'asking') this.#scheduleRetry();
+    if (!this.#server.isRefusing && this.#polledMs > 0) this.#resetPoll();
+    this.#poll.onStep(this.#server);
+    this.#retry.onMessage();
     return this.#stepOf(effects, received);
   }
 
@@ -152,20 +152,32 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
       if (!storage.cache.get(batch.subarray(-DIGEST)))
         effects.push(...this.#runJobs(this.#client, this.#client.request(batch)));
     }
-    this.#scheduleRetry();
+    this.#resetPoll();
+    this.#retry = new OprfRetryTimer(this.#client, {
+      manifest: party.manifest,
+      patienceMs: defaultPatienceMs(party.manifest),
+      now: () => party.now,
+      setTimer: (after) => this.host.setTimer('tick', after),
+    });
+    this.#retry.start(wanted.length / DIGEST);
     return effects;
   }
 
-  #scheduleRetry(): void {
-    this.host.setTimer('tick', RETRY_DELTAS * this.#deltaMs);
+  /** Creates the server's timer. A round must end, so the last poll of a refusal is the first after the disruption. */
+  #resetPoll(): void {
+    this.#polledMs = 0;
+    this.#poll = new OprfPollTimer(this.options.party.manifest, (after) => {
+      if (this.#polledMs <= this.options.disruptionMs) this.host.setTimer('poll', after, { type: 'poll' });
+      this.#polledMs += after;
+    });
   }
 
-  #retry(): OprfStep | null {
-    this.#stalledMs += RETRY_DELTAS * this.#deltaMs;
-    const givesUp = this.#stalledMs > this.options.disruptionMs + GIVE_UP_DELTAS * this.#deltaMs;
-    if (givesUp || this.#client.status.state !== 'asking') return null;
-    this.#scheduleRetry();
-    return this.#stepOf(this.#runJobs(this.#client, this.#client.tick()));
+  /** Lets the client's timer expire, unless its round is over. No budget is renewed within a round. */
+  #onRetry(): OprfStep | null {
+    if (this.#client.status.state === 'done' || this.#retry.isPaused) return null;
+    if (this.#retry.quietMs >= this.options.disruptionMs && ++this.#idleRetries > MAX_IDLE_RETRIES)
+      return null;
+    return this.#stepOf(this.#runJobs(this.#client, this.#retry.expire(false)));
   }
 
   /** Runs each job among the effects, and replaces it with the effects of its result. */
@@ -214,8 +226,8 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
       checker.onElement(party.bank, digest, elements[i]!);
       storage.cache.add(digest, elements[i]!, outputs[i]!);
     }
-    this.#stalledMs = 0;
-    this.#scheduleRetry();
+    this.#idleRetries = 0;
+    this.#retry.onOutputs(effect);
   }
 
   /** Delivers spoofed messages and those between the bank's own client and server. Returns those for the network. */

@@ -429,7 +429,7 @@ describe('the OPRF report', () => {
     expect(report).toMatchObject({
       violations: [],
       agreement: true,
-      oprf: { messages: 62, periodsWaited: 1, bound: { perPeriod: 34, soFar: 34 } },
+      oprf: { messages: 68, periodsWaited: 1, bound: { perPeriod: 34, soFar: 34 } },
     });
     expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 18, got: 18 });
     const table = JSON.stringify(oprfTable(report));
