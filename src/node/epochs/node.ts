@@ -21,7 +21,9 @@ import { realEnvironment } from '../../host/real-environment.js';
 import type { StoredBases } from '../../host/storage/base-store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from '../../host/transport/channels.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
+import { BankDriver } from '../../protocol/bank-driver.js';
 import type { Evidence } from '../../protocol/evidence/format.js';
+import { historyResponse } from '../../protocol/sync/history-requests.js';
 import type { Effects, Input, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
 import { facility } from '../../system/platform.js';
@@ -31,7 +33,6 @@ import type { NodeOprf } from '../oprf/types.js';
 import { asClaims } from '../storage/claims-segments.js';
 import type { EpochRun } from '../storage/run-store.js';
 import { BankStore, openBankBases } from '../storage/store.js';
-import { HistoryRequestQueue, readHistoryResponse } from './history-requests.js';
 import { nodeError, skippedError } from './node-error.js';
 import { emitOutput, type NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
@@ -49,8 +50,6 @@ interface PendingEpoch {
   readonly claims: Claims;
   readonly run: number | undefined;
   readonly expectedEpoch: number | undefined;
-  /** The epoch that the bank started with these claims; null until then. */
-  epoch: number | null;
 }
 
 /** A call of `Node.signReconfiguration` that waits for the bank's signature. */
@@ -93,7 +92,7 @@ const inputOf = (claims: Claims): { dataset: Dataset } | { claims: Claims } =>
 export class Node {
   readonly #host: Host<NodeInput, Effects>;
   readonly #receiveMessage: Receiver;
-  readonly #historyRequests = new HistoryRequestQueue();
+  readonly #driver: BankDriver<PendingEpoch>;
   readonly #reconfigurations = new Set<PendingSignature>();
   readonly #clock: Clock;
   readonly #proofs: ProofRunner;
@@ -102,8 +101,6 @@ export class Node {
   #calls: PendingEpoch[] = [];
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
-  /** The call whose claims are prepared, held until this bank may start it. */
-  #ready: PendingEpoch | null = null;
   /** The call whose records the last write has stored. The next batch begins by starting it. */
   #stored: { readonly call: PendingEpoch; readonly claims: Claims } | null = null;
 
@@ -119,11 +116,25 @@ export class Node {
         step: (inputs) =>
           [...this.#startStored(), ...inputs.flatMap((input) => this.#step(input))].map(framed),
         write: (steps) => this.#write(steps),
-        report: (step) => this.#report(step),
+        report: (step) => this.#driver.report(step),
         onFailure: (failure) => this.#stop(failure),
       },
       realEnvironment((to, frame) => options.transport.send(to, frame), this.#clock),
     );
+    this.#driver = new BankDriver(core, {
+      reconcile: ({ epoch, request }) => this.#host.track(this.#reconcile(epoch, request)),
+      loadRecords: ({ epoch, run }) => this.#host.track(this.#loadRun(epoch, run)),
+      readHistory: (request) =>
+        this.#host.track(
+          store.page(request.epoch).then((page) => historyResponse(request, page, store.offer)),
+        ),
+      onOutput: (event) => this.#onOutput(event),
+      onEnd: (epoch, event) => {
+        for (const { resolve, reject } of this.#takeCalls())
+          if (event.type === 'sealed') resolve(event);
+          else reject(skippedError(epoch, event.chain.epoch));
+      },
+    });
     this.#receiveMessage = this.#host.connect(options.manifest.size, messageInput);
     this.#proofs = new ProofRunner(options, (refusal) => emitOutput(options, refusal));
   }
@@ -248,10 +259,10 @@ export class Node {
     const { run, epoch: expectedEpoch } = target;
     const claims = asClaims(records, this.bases);
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#calls.push({ resolve, reject, claims, run, expectedEpoch, epoch: null });
+      this.#calls.push({ resolve, reject, claims, run, expectedEpoch });
     });
     const call = this.#calls.at(-1)!;
-    this.#replace((earlier) => earlier.epoch === null, call);
+    this.#replace((earlier) => earlier !== this.#driver.started?.call, call);
     void this.#prepare(call);
     return sealed;
   }
@@ -269,13 +280,8 @@ export class Node {
   #isBusyFor({ epoch, run = 0 }: Partial<EpochRun>): boolean {
     const last = this.#calls.at(-1);
     if (!last) return false;
-    const pendingEpoch = this.#started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
+    const pendingEpoch = this.#driver.started?.epoch ?? last.expectedEpoch ?? this.core.next.epoch;
     return run <= (last.run ?? Infinity) || (epoch ?? pendingEpoch) !== pendingEpoch;
-  }
-
-  /** The pending call that the bank has started. */
-  get #started(): PendingEpoch | undefined {
-    return this.#calls.findLast(({ epoch }) => epoch !== null);
   }
 
   /** Rejects the selected calls, because `call` has replaced them. */
@@ -292,7 +298,7 @@ export class Node {
   async #prepare(call: PendingEpoch): Promise<void> {
     try {
       if (this.#oprf) await this.#oprf.prepare(call.claims);
-      if (this.#calls.at(-1) === call) this.#ready = call;
+      if (this.#calls.at(-1) === call) this.#driver.offer(call);
       this.#host.add({ type: 'wake' });
     } catch (error) {
       this.#cancel(call);
@@ -303,7 +309,7 @@ export class Node {
   /** Forgets a pending call. */
   #cancel(call: PendingEpoch): void {
     this.#calls = this.#calls.filter((other) => other !== call);
-    if (this.#ready === call) this.#ready = null;
+    this.#driver.cancel(call);
   }
 
   /**
@@ -396,7 +402,7 @@ export class Node {
   #step(input: NodeInput): Effects[] {
     if (input.type === 'wake') return [];
     if (input.type === 'sign-successor') return this.#signSuccessor(input.successor, input.pending);
-    if ('request' in input) this.#historyRequests.answered();
+    this.#driver.onInput(input);
     return [this.core.step(input)];
   }
 
@@ -428,7 +434,7 @@ export class Node {
     const entries = steps.flatMap((step) => step.persist);
     if (core.chain.epoch > store.chain.epoch) await store.advance(core.chain, entries);
     else await store.append(entries);
-    if (this.#ready && !core.hasAmnesia) await this.#storeCall(this.#ready);
+    if (this.#driver.due) await this.#storeCall(this.#driver.due);
   }
 
   /**
@@ -446,18 +452,13 @@ export class Node {
   #startStored(): Effects[] {
     const stored = this.#stored;
     this.#stored = null;
-    return stored?.call === this.#ready ? this.#start(stored.call, stored.claims) : [];
-  }
-
-  /** Whether the started epoch has just been sealed. A call that was to move it resolves with that seal. */
-  get #isSealPending(): boolean {
-    return (this.#started?.epoch ?? Infinity) < this.core.next.epoch;
+    return stored?.call === this.#driver.due ? this.#start(stored.call, stored.claims) : [];
   }
 
   /** Stores the OPRF elements of a call that names a run of the current epoch. */
   #storeEvaluated({ run, expectedEpoch }: PendingEpoch, claims: Claims): void {
     const { epoch } = this.next;
-    if (run === undefined || this.#isSealPending || (expectedEpoch ?? epoch) !== epoch) return;
+    if (run === undefined || this.#driver.isSealPending || (expectedEpoch ?? epoch) !== epoch) return;
     this.options.runs?.storeEvaluated({ epoch, run }, claims, this.core.committedRuns.includes(run));
   }
 
@@ -474,15 +475,17 @@ export class Node {
    * signed.
    */
   #start(call: PendingEpoch, claims: Claims): Effects[] {
-    this.#ready = null;
-    if (this.#isSealPending) return [];
+    if (this.#driver.isSealPending) {
+      this.#driver.offer(null);
+      return [];
+    }
     try {
       const next = this.next.epoch;
       const { expectedEpoch: epoch = next, run } = call;
       if (epoch !== next)
         throw nodeError({ code: 'NODE_EPOCH_OTHER', epoch, next }, `the next epoch is ${next}, not ${epoch}`);
       const steps = [this.core.step({ type: 'start', ...inputOf(claims), run })];
-      call.epoch = epoch;
+      this.#driver.onStart(call, epoch);
       this.#replace(() => true, call);
       return steps;
     } catch (error) {
@@ -493,42 +496,23 @@ export class Node {
     }
   }
 
-  #report({ output }: Effects): void {
-    for (const event of output) this.#onOutput(event);
-    const request = this.#historyRequests.next();
-    if (request) this.#host.track(readHistoryResponse(this.store, request));
-  }
-
   #onOutput(event: Output): void {
     const work = this.#proofs.onOutput(event);
     if (work) this.#host.track(work);
     // A proof request contains secret witnesses, which a listener might log.
     if (event.type === 'prove') return;
-    if (event.type === 'reconcile') this.#host.track(this.#reconcile(event.epoch, event.request));
-    if (event.type === 'records-request') this.#host.track(this.#loadRun(event.epoch, event.run));
-    if (event.type === 'history-request') this.#historyRequests.add(event.request);
-    // On amnesia the bank drops the epoch in progress. The epoch is started again, without signing, once
-    // other banks have replied.
-    if (event.type === 'amnesia') {
-      this.#ready ??= this.#started ?? null;
-      this.#host.add({ type: 'wake' });
-    }
+    if (event.type === 'amnesia') this.#host.add({ type: 'wake' });
     emitOutput(this.options, event);
     if (event.type === 'sealed') this.#oprf?.learn(event.outcome);
     if (event.type === 'reconfiguration-signed')
       for (const pending of this.#reconfigurations)
         if (pending.epoch === event.epoch && this.#reconfigurations.delete(pending))
           pending.resolve(event.signed);
-    const started = this.#started?.epoch ?? Infinity;
-    if (event.type === 'skipped' && started < event.chain.epoch)
-      for (const { reject } of this.#takeCalls()) reject(skippedError(started, event.chain.epoch));
-    if (event.type === 'sealed' && started === event.epoch)
-      for (const { resolve } of this.#takeCalls()) resolve(event);
   }
 
   /** Removes and returns all pending calls of `reconcile`. */
   #takeCalls(): PendingEpoch[] {
-    this.#ready = null;
+    for (const call of this.#calls) this.#driver.cancel(call);
     return this.#calls.splice(0);
   }
 

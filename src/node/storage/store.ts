@@ -26,9 +26,9 @@ import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { CheckpointOffer } from '../../protocol/wire/messages.js';
 import {
+  compactLog,
   type LogEntry,
   logEntryCodec,
-  outlivesItsEpoch,
   recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
 import { HistoryFile } from './history.js';
@@ -180,9 +180,7 @@ export class BankStore {
       .map(({ bytes }) => bytes);
     for (const part of splitIntoRecords(disclosed))
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
-    const floor = encode(this.#entryCodec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = decoded.filter(({ entry }) => outlivesItsEpoch(entry)).map(({ bytes }) => bytes);
-    const all = [floor, ...kept, ...entries];
+    const all = [...compactLog(this.#entries, this.#entryCodec, chain.epoch), ...entries];
     const checkpoints = checkpointsAt(chain, this.#checkpoints);
     await this.log.file.replace([
       encode(logRecordCodec, { type: 'chain', chain }),

@@ -18,6 +18,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
   type Decoded,
+  decode,
   encode,
   fixed,
   list,
@@ -180,6 +181,16 @@ export function recoveryLog(banks: number): Uint8Array[] {
 export function outlivesItsEpoch(entry: LogEntry): boolean {
   if (entry.type === 'signed') return entry.statement.type === 'succession';
   return ['proven', 'published', 'amnesia', 'abstained'].includes(entry.type);
+}
+
+/** Returns the entries that replace a log when `epoch` starts. */
+export function compactLog(
+  entries: readonly Uint8Array[],
+  codec: Codec<LogEntry>,
+  epoch: number,
+): Uint8Array[] {
+  const floor = encode(codec, { type: 'sealed', epoch: Math.max(0, epoch - 1) });
+  return [floor, ...entries.filter((entry) => outlivesItsEpoch(decode(codec, entry)))];
 }
 
 /**

@@ -5,6 +5,7 @@ import { type Claims, claimsOf } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { recordsRoot } from '../../data/records/records-root.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
+import { BankDriver } from '../../protocol/bank-driver.js';
 import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
@@ -51,21 +52,24 @@ export interface BankNodeOptions {
   readonly onCrash: (crash: CrashPoint, torn: boolean) => void;
 }
 
+/** A run in which the scenario has the bank take part. */
+interface PlannedStart {
+  readonly run: number;
+  readonly dataset: Dataset;
+}
+
 type BankStep = Effects & { readonly crash?: CrashPoint };
 
-/** The simulated process of one bank. It starts the bank's epochs, answers its requests, and applies its adversary if it has one. */
+/** The simulated process of one bank. It gives a {@link BankDriver} storage in memory, and applies crashes and an adversary. */
 export class BankNode extends HostedProcess<Input, BankStep> {
   readonly #store: SimulatedStore;
   /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
-  readonly #latest = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
+  readonly #latest = new Map<number, PlannedStart>();
   readonly #attacker: Attacker | null;
   /** The adversary's replacement for the bank's core, if any. */
   readonly #byzantineCore: ByzantineCore | undefined;
   #bank: Bank;
-  /** The last epoch that the bank was told to start. */
-  #started: number;
-  /** The last run of that epoch that the bank was told to start. */
-  #startedRun = 0;
+  #driver: BankDriver<PlannedStart>;
   #dataset: Dataset;
   /** Whether the adversary has stopped the bank. That takes effect after the current event. */
   #isHalted = false;
@@ -80,7 +84,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     this.#dataset = dataset;
     this.#store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs, options.bases);
     this.#bank = create({ bases: this.#store.bases });
-    this.#started = chain.epoch - 1;
+    this.#driver = this.#createDriver();
     this.#byzantineCore = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
     this.#attacker = adversary && tools && new Attacker(adversary, tools);
   }
@@ -138,7 +142,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
   protected onRestart(log: readonly Uint8Array[]): NodeEffects {
     const { chain, bases } = this.#store;
     this.#bank = this.options.create({ log, chain, bases });
-    this.#started = chain.epoch - 1;
+    this.#driver = this.#createDriver();
     return this.catchUp();
   }
 
@@ -156,6 +160,7 @@ export class BankNode extends HostedProcess<Input, BankStep> {
 
   protected step([input]: InputBatch<Input>): BankStep | null {
     if (this.#isHalted) return null;
+    this.#driver.onInput(input);
     const datasetInUse = () => this.#store.loadRun(this.#bank.run) ?? this.#dataset;
     const context = this.#attacker?.contextOf(input, this.#bank, this.options.now(), datasetInUse);
     if (context && this.options.adversary?.accepts?.(context) === false) return null;
@@ -195,8 +200,8 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     this.#store.save(step, this.#bank.chain);
   }
 
-  protected report({ output }: BankStep): void {
-    for (const event of output) for (const answer of this.#onOutput(event)) this.host.add(answer);
+  protected report(step: BankStep): void {
+    this.#driver.report(step);
   }
 
   /**
@@ -204,14 +209,14 @@ export class BankNode extends HostedProcess<Input, BankStep> {
    * Returns null if an adversary has replaced the core, because such a core is started directly.
    */
   #dueStart(): Input | null {
-    if (this.#isHalted || this.host.isStopped) return null;
-    if (this.#byzantineCore || this.#bank.hasAmnesia) return null;
+    if (this.#isHalted || this.host.isStopped || this.#byzantineCore) return null;
     const { epoch } = this.#bank.next;
     const latest = this.#latest.get(epoch);
-    if (!latest || epoch < this.#started) return null;
-    if (epoch === this.#started && latest.run <= this.#startedRun) return null;
-    this.#started = epoch;
-    this.#startedRun = latest.run;
+    if (!latest) return null;
+    const { started } = this.#driver;
+    if (started?.epoch !== epoch || latest.run > started.call.run) this.#driver.offer(latest);
+    if (!this.#driver.due) return null;
+    this.#driver.onStart(latest, epoch);
     this.#dataset = latest.dataset;
     this.#store.storeRun(latest.run, latest.dataset, this.#bank.neededRuns);
     this.options.onStart?.(epoch, latest.run);
@@ -227,33 +232,28 @@ export class BankNode extends HostedProcess<Input, BankStep> {
     return { claims: adversary.claims(claimsOf(base, dataset), { dataset, random }) };
   }
 
-  /** Reports an output, and returns the inputs with which the host answers it immediately. */
-  #onOutput(output: Output): Input[] {
+  /** Creates the driver of the current core. Only proofs take simulated time. */
+  #createDriver(): BankDriver<PlannedStart> {
+    return new BankDriver(this.#bank, {
+      reconcile: ({ epoch, request }) =>
+        this.host.add({ type: 'reconciled', epoch, outcome: this.options.reconcile(request) }),
+      loadRecords: ({ epoch, run }) => {
+        const dataset = this.#store.loadRun(run);
+        const records = dataset ? this.#recordsOf(dataset, run) : { dataset };
+        this.host.add({ type: 'stored-records', epoch, run, ...records });
+      },
+      readHistory: (request) => this.host.add(this.#store.answerHistoryRequest(request)),
+      onOutput: (output) => this.#onOutput(output),
+    });
+  }
+
+  #onOutput(output: Output): void {
     this.options.onOutput(this.#bank.index, output);
-    switch (output.type) {
-      case 'reconcile':
-        return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
-      case 'sealed':
-        return this.#store.pruningAfter(output.epoch);
-      case 'records-request': {
-        const dataset = this.#store.loadRun(output.run);
-        const records = dataset ? this.#recordsOf(dataset, output.run) : { dataset };
-        return [{ ...output, type: 'stored-records', ...records }];
-      }
-      case 'history-request':
-        return [this.#store.answerHistoryRequest(output.request)];
-      case 'prove':
-      case 'verify': {
-        const { answer, after } = this.options.prove(output);
-        this.host.setTimer(output.job, after, answer);
-        return [];
-      }
-      case 'amnesia':
-        this.#started = this.#bank.chain.epoch - 1;
-        return [];
-      default:
-        return [];
-    }
+    if (output.type === 'sealed')
+      for (const input of this.#store.pruningAfter(output.epoch)) this.host.add(input);
+    if (output.type !== 'prove' && output.type !== 'verify') return;
+    const { answer, after } = this.options.prove(output);
+    this.host.setTimer(output.job, after, answer);
   }
 
   protected onCrash(effects: BankStep, crash: CrashPoint, isTorn: boolean): void {

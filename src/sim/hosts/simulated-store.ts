@@ -1,13 +1,13 @@
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
+import { historyResponse } from '../../protocol/sync/history-requests.js';
 import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';
-import { logEntryCodec, outlivesItsEpoch, recoveryLog } from '../../protocol/wire/write-ahead-log.js';
+import { compactLog, logEntryCodec, recoveryLog } from '../../protocol/wire/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
 import type { CrashPoint } from './process.js';
 
@@ -81,13 +81,8 @@ export class SimulatedStore {
 
   /** Returns the input that answers another bank's request for sealed epochs. */
   answerHistoryRequest(request: HistoryRequest): Input {
-    if (request.epoch >= this.#firstAvailable)
-      return { type: 'history-response', request, epochs: this.historyPage(request.epoch) };
-    return {
-      type: 'pruned',
-      request,
-      offer: { first: this.#firstAvailable, checkpoints: this.#checkpoints },
-    };
+    const epochs = request.epoch >= this.#firstAvailable ? this.historyPage(request.epoch) : null;
+    return historyResponse(request, epochs, { first: this.#firstAvailable, checkpoints: this.#checkpoints });
   }
 
   /** Returns one page of the encoded sealed epochs, starting at `epoch`. */
@@ -112,9 +107,7 @@ export class SimulatedStore {
   /** Moves to a later epoch, and compacts the log to the entries that outlive the earlier ones. */
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {
     const codec = logEntryCodec(this.manifest.size);
-    const floor = encode(codec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = this.log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry)));
-    this.log.replace([floor, ...kept, ...persist]);
+    this.log.replace([...compactLog(this.log.entries, codec, chain.epoch), ...persist]);
     this.#chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);
     this.#firstAvailable = Math.max(this.#firstAvailable, chain.epoch - this.keepEpochs);

@@ -1,5 +1,4 @@
-import type { HistoryRequest, Input } from '../../protocol/wire/effects.js';
-import type { BankStore } from '../storage/store.js';
+import type { HistoryRequest, Input } from '../wire/effects.js';
 
 /**
  * The history requests that wait for a response. Only each bank's latest is kept, because a new request
@@ -34,13 +33,11 @@ export class HistoryRequestQueue {
   }
 }
 
-/**
- * Reads the response to a history request from the store.
- * @throws `LogError`
- */
-export async function readHistoryResponse(store: BankStore, request: HistoryRequest): Promise<Input> {
-  const epochs = await store.page(request.epoch);
-  return epochs
-    ? { type: 'history-response', request, epochs }
-    : { type: 'pruned', request, offer: store.offer };
+/** Returns the input that answers a request with a page of sealed epochs or, if those were pruned, with an offer. */
+export function historyResponse(
+  request: HistoryRequest,
+  epochs: Uint8Array[] | null,
+  offer: Extract<Input, { type: 'pruned' }>['offer'],
+): Input {
+  return epochs ? { type: 'history-response', request, epochs } : { type: 'pruned', request, offer };
 }

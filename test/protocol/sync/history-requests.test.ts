@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { HistoryRequestQueue } from '../../src/node/epochs/history-requests.js';
+import { HistoryRequestQueue } from '../../../src/protocol/sync/history-requests.js';
 
 const EMPTY = new Uint8Array(0);
 
