@@ -67,6 +67,7 @@ export async function openConnectedBank(
   const oprf = manifest.oprf
     ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
     : undefined;
+  const receiveForwarded = session.connect('forwarded');
   const node = await Node.open({
     ...store,
     basesDirectory: storeFolder(config.directory, tableEpochOf(session.consortium)),
@@ -78,10 +79,10 @@ export async function openConnectedBank(
     transport,
     receivers: {
       receipts: (from, bytes) => collector.receive(from, bytes),
-      'start-barrier': (from, bytes) => session.step({ type: 'message', from, bytes }),
+      'start-barrier': session.connect('message'),
       succession: (from, bytes) => {
         collector.onDeparted(from);
-        session.step({ type: 'forwarded', from, bytes });
+        receiveForwarded(from, bytes);
       },
     },
     runs: session.runs,
@@ -103,9 +104,9 @@ export async function openConnectedBank(
   } catch (error) {
     dependencies.log.write('info', 'reconfiguration not forwarded', errorFields(error));
   }
+  let ending: Promise<void> | undefined;
   const stopForwarding = async (): Promise<void> => {
-    const ending = forwarding?.stop();
-    forwarding = undefined;
+    ending ??= forwarding?.stop();
     await ending;
   };
   return {

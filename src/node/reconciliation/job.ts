@@ -5,7 +5,6 @@
  * seals and to forward reconfigurations.
  */
 
-import { join } from 'node:path';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
@@ -177,7 +176,7 @@ export class ReconciliationJob implements MainJob {
   async tick({ isStopping, isPrepared }: Tick): Promise<void> {
     const session = this.#session!;
     const bank = this.#bank!;
-    await session.tick(bank, isPrepared && !isStopping);
+    await session.grantClearance(bank, isPrepared && !isStopping);
     await bank.collector.tick(session.epoch);
   }
 
@@ -213,8 +212,7 @@ export class ReconciliationJob implements MainJob {
 
   async propose(read: ReadSuccessor): Promise<void> {
     const session = this.#session!;
-    const { epoch, consortium, proposal } = session;
-    const file = join(this.#config.successors, `${epoch}.manifest.json`);
+    const { epoch, consortium, proposal, successorFile: file } = session;
     const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
     // The consent to a manifest ends when its file is removed or replaced.
@@ -232,9 +230,12 @@ export class ReconciliationJob implements MainJob {
   async close(): Promise<void> {
     const bank = this.#bank;
     this.#bank = null;
+    const stopping = this.#session?.close();
     const closing = bank?.node.close().finally(bank.stopForwarding);
     const reader = this.#session?.reader;
     const keepsExport = reader === this.#previousReader;
-    await Promise.all([reader?.close({ keepsExport }), closing]).finally(() => this.#results.state.close());
+    await Promise.all([reader?.close({ keepsExport }), stopping, closing]).finally(() =>
+      this.#results.state.close(),
+    );
   }
 }

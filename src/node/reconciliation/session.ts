@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
@@ -9,6 +11,8 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
+import { Host, type TimerInput } from '../../host/host.js';
+import { realEnvironment } from '../../host/real-environment.js';
 import type { BarrierInput, BarrierOutput, BarrierTick, Stall } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { Instant } from '../../protocol/barrier/time.js';
@@ -16,6 +20,7 @@ import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import { existsSync, statSync } from '../../system/files.js';
 import { monotonicTime, wallTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
@@ -27,7 +32,7 @@ import {
   storeForwarded,
   tableEpochOf,
 } from '../service/reconfiguration.js';
-import { TICK_MS } from '../service/schedule.js';
+import { PAUSE_MS, TICK_MS } from '../service/schedule.js';
 import { type EpochRun, RunStore } from '../storage/run-store.js';
 import { basesPath } from '../storage/store.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
@@ -49,6 +54,7 @@ interface RunRecords extends EpochRun {
   readonly info?: EpochInfo;
 }
 
+type ReconfigurationTask = Extract<BarrierOutput, { type: 'sign' | 'assemble' }>;
 type BeginOutput = Extract<BarrierOutput, { type: 'begin' }>;
 
 /** A successor manifest that the operator has placed, and under which this node could run. */
@@ -59,11 +65,23 @@ interface Proposal {
   readonly modifiedAt: number;
 }
 
+type PeerInput = Extract<BarrierInput, { type: 'message' | 'forwarded' }>;
+type BarrierStep = StepEffects<BarrierOutput>;
+
+/** The service's findings on which the barrier's decisions rest. They hold for one epoch and one successor file. */
+interface Clearance {
+  readonly epoch: number;
+  /** The modification time of the successor's file, or null if there is none. */
+  readonly modifiedAt: number | null;
+  readonly mayEnter: boolean;
+  readonly isRequested: boolean;
+}
+
 const now = (): Instant => ({ elapsed: monotonicTime(), wall: wallTime() });
 
 /**
- * Hosts the start barrier under one manifest, for as long as the bank's store and links are open. The barrier
- * takes all decisions; the session reads and writes its state, calls the bank, and reports to the operator.
+ * Runs the start barrier in a {@link Host} under one manifest, for as long as the bank's store and links are open. The
+ * barrier takes all decisions; the session reads and writes its state, calls the bank, and reports to the operator.
  */
 export class Session {
   readonly barrier: StartBarrier;
@@ -75,6 +93,24 @@ export class Session {
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
+  readonly #host = new Host<PeerInput | TimerInput, BarrierStep>(
+    {
+      step: (inputs) => this.#stepBatch(inputs),
+      write: (steps) => {
+        for (const step of steps) this.#persist(step);
+      },
+      report: (step) => this.#act(step),
+      onFailure: (failure) => this.dependencies.fail(failure),
+    },
+    realEnvironment((to, status) => this.#connected.announce(to, status)),
+  );
+  /** The bank, which is known from the first clearance on. */
+  #connected!: ConnectedBank;
+  /** The last clearance, or null while the barrier waits for the next. */
+  #clearance: Clearance | null = null;
+  #isDecisionDue = false;
+  /** Whether a reconfiguration is being signed or stored. The barrier decides nothing meanwhile. */
+  #isReconfiguring = false;
   /** The records that were last read. */
   #read: (RunRecords & { readonly isCurrent: () => boolean }) | null = null;
   /** The name of the barrier's entry in the state file. */
@@ -111,7 +147,8 @@ export class Session {
     const { manifest, chain } = consortium;
     const { config, schedule, results } = dependencies;
     const { state } = results;
-    this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
+    this.oprf =
+      manifest.oprf && new OprfStatusTracker(manifest, { ...dependencies, wake: () => this.#wake() });
     this.reader = new RecordReader(manifest, dependencies);
     this.runs = new RunStore(state, manifest);
     this.#barrierName = `barrier/${toHex(manifest.consortiumId)}`;
@@ -154,7 +191,7 @@ export class Session {
 
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
-    return this.barrier.isNeeded(now());
+    return this.#isReconfiguring || this.barrier.isNeeded(now());
   }
 
   /** Whether some bank, linked or not, has yet to announce that it has the last seal. */
@@ -165,7 +202,7 @@ export class Session {
 
   /** Whether the handshake allows the node to close its links under this manifest. */
   get mayLeave(): boolean {
-    return this.barrier.mayLeave(now());
+    return !this.#isReconfiguring && this.barrier.mayLeave(now());
   }
 
   /** This bank's own problem, followed by the state of all banks if a due epoch has not begun, or null. */
@@ -212,9 +249,41 @@ export class Session {
     return isSigned && remaining.length < manifest.quorum;
   }
 
-  /** Passes an event to the barrier, which acts on it at the next tick. */
+  /** The file in which the operator places a successor for the current epoch. */
+  get successorFile(): string {
+    return join(this.dependencies.config.successors, `${this.epoch}.manifest.json`);
+  }
+
+  get #successorModifiedAt(): number | null {
+    const file = this.successorFile;
+    return existsSync(file) ? (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? null) : null;
+  }
+
+  /** Returns the receiver of the peers' statuses, or of the reconfigurations that they forward. */
+  connect(type: PeerInput['type']): (from: number, bytes: Uint8Array) => void {
+    const receive = this.#host.connect(this.consortium.manifest.size, (from, bytes) => ({
+      type,
+      from,
+      bytes,
+    }));
+    return (from, bytes) => {
+      if (receive(from, bytes) === 'full') this.onOutput({ type: 'refused', from, code: 'NODE_INBOX_FULL' });
+    };
+  }
+
+  /**
+   * Passes an event to the barrier, which acts on it at its next decision. An event neither persists nor sends, so local
+   * ones skip the inbox: the run of a seal must be recorded even if the host has stopped.
+   */
   step(input: Exclude<BarrierInput, BarrierTick>): void {
     for (const output of this.barrier.step(input, now()).output) this.#report(output);
+    this.#wake();
+  }
+
+  /** Asks for an early decision. A pending timer is not restarted, or a flooding peer could postpone it forever. */
+  #wake(): void {
+    if (!this.#isDecisionDue) this.#host.setTimer('event', PAUSE_MS);
+    this.#isDecisionDue = true;
     this.dependencies.wake();
   }
 
@@ -245,7 +314,7 @@ export class Session {
     else if (event.type === 'base-unavailable') this.#reportUnavailableBase(event.lacking);
     else if (event.type === 'base-fetched') {
       log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
-      this.dependencies.wake();
+      this.#wake();
     } else if (event.type === 'skipped') {
       const { since } = event;
       const next = event.chain.epoch;
@@ -291,34 +360,72 @@ export class Session {
   }
 
   /**
-   * Lets the barrier take its decisions, and carries them out.
+   * Gives the barrier a clearance, once the service has written its results and looked for a successor. A changed
+   * clearance is acted on at once, so that a node that stops has announced its last status.
    * @param mayEnter whether the bank may move towards a run for which it has not yet announced `go`
    * @throws the errors of the store and the file system
    */
-  async tick(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
+  async grantClearance(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
+    const { epoch } = this;
+    const modifiedAt = this.#successorModifiedAt;
+    const isRequested = this.dependencies.isRequested(epoch);
+    if (connected.node.oprf) await this.oprf!.poll(connected.node.oprf);
+    const last = this.#clearance;
+    this.#connected = connected;
+    this.#clearance = { epoch, modifiedAt, mayEnter, isRequested };
+    if (last?.epoch === epoch && last.mayEnter === mayEnter && last.isRequested === isRequested) return;
+    await this.#host.call({ type: 'timer', id: 'event' });
+  }
+
+  /** Stops the barrier's host, and resolves once no reconfiguration is being signed or stored. */
+  close(): Promise<void> {
+    this.#host.stop();
+    return this.#host.settled();
+  }
+
+  /** Takes in the peers' messages, and lets the barrier decide if a timer has expired. */
+  #stepBatch(inputs: readonly (PeerInput | TimerInput)[]): BarrierStep[] {
+    for (const input of inputs) if (input.type !== 'timer') this.step(input);
+    if (!inputs.some(({ type }) => type === 'timer')) return [];
+    this.#isDecisionDue = false;
+    if (this.#isReconfiguring) return [];
+    const clearance = this.#clearance;
+    if (clearance?.epoch === this.epoch && clearance.modifiedAt === this.#successorModifiedAt)
+      return [this.#decide(clearance)];
+    // The bank must not enter an epoch for which the operator has just placed a successor.
+    this.#clearance = null;
+    this.dependencies.wake();
+    return [];
+  }
+
+  #decide(clearance: Clearance): BarrierStep {
     const { epoch, barrier } = this;
-    const { node } = connected;
+    const { node } = this.#connected;
     if (this.#statusEpoch < epoch) {
       this.#statusEpoch = epoch;
       ({ abstains: this.#abstains, evidence: this.evidence } = node);
     }
-    if (node.oprf) await this.oprf!.poll(node.oprf);
     if (!this.#base) this.#takeBase(node);
     if (!barrier.status.consent && this.#isDeserted && node.mayAbandon) {
       this.#mayAbandon = true;
       this.propose(this.proposal);
     }
-    const facts = this.#facts(connected, mayEnter && epoch === this.epoch && this.#base !== null);
-    const { persist, send, output } = barrier.step(facts, now());
-    this.#persist(node, persist.at(-1), output.some(({ type }) => type === 'store') ? this.#read : null);
-    for (const { to, bytes } of send) connected.announce(to, bytes);
+    return barrier.step(this.#facts(clearance), now());
+  }
+
+  /** Carries out a decision that is durable and announced. */
+  #act({ output }: BarrierStep): void {
+    const { epoch, barrier } = this;
+    const { node } = this.#connected;
     this.#reportProgress();
     this.#abandonSupersededRead();
-    for (const each of output)
-      if (epoch === this.epoch || !('epoch' in each)) await this.#perform(each, connected);
+    for (const each of output) this.#perform(each, this.#connected);
+    const tasks = output.filter((each) => each.type === 'sign' || each.type === 'assemble');
+    if (tasks.length > 0) this.#host.track(this.#reconfigureInOrder(tasks, node));
     if (this.#toBegin && this.#base) this.#begin(this.#toBegin, node);
     const base = this.#base;
-    const isIdle = facts.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
+    const isIdle =
+      this.#clearance?.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
     if (node.oprf && isIdle && base)
       this.oprf!.prefetch(node.oprf, epoch, () =>
         this.reader.readAhead(epoch, barrier.status.wish, base),
@@ -326,7 +433,10 @@ export class Session {
   }
 
   /** Makes the barrier's entry and the records of its run durable, in one transaction. */
-  #persist(node: Node, entry: Uint8Array | undefined, records: RunRecords | null): void {
+  #persist({ persist, output }: BarrierStep): void {
+    const { node } = this.#connected;
+    const entry = persist.at(-1);
+    const records = output.some(({ type }) => type === 'store') ? this.#read : null;
     if (!entry && !records) return;
     const { state } = this.dependencies.results;
     state.transaction(() => {
@@ -383,10 +493,10 @@ export class Session {
     );
   }
 
-  #facts(connected: ConnectedBank, mayEnter: boolean): BarrierTick {
-    const { node } = connected;
+  #facts({ mayEnter, isRequested }: Clearance): BarrierTick {
+    const { node } = this.#connected;
     const { barrier, epoch, oprf } = this;
-    const linked = connected.linked();
+    const linked = this.#connected.linked();
     const records = barrier.hasRecords ? this.#read : null;
     let evaluation: BarrierTick['evaluation'] = 'ready';
     if (records && node.oprf && !oprf!.ensureOutputs(node.oprf, records.claims))
@@ -395,15 +505,15 @@ export class Session {
     return {
       type: 'tick',
       linked,
-      mayEnter,
-      isRequested: this.dependencies.isRequested(epoch),
+      mayEnter: mayEnter && this.#base !== null,
+      isRequested,
       isExportChanged: records !== null && !records.isCurrent(),
       evaluation,
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((bank) => linked.includes(bank))) ?? 0,
     };
   }
 
-  async #perform(output: BarrierOutput, { node, stopForwarding }: ConnectedBank): Promise<void> {
+  #perform(output: BarrierOutput, { node, stopForwarding }: ConnectedBank): void {
     switch (output.type) {
       case 'read':
         // The read may take long, and the bank must serve the others meanwhile.
@@ -420,18 +530,19 @@ export class Session {
           epoch: output.epoch,
           ...runFields(output.run),
         });
-        return node.withdraw(output.epoch, output.run);
+        node.withdraw(output.epoch, output.run);
+        return;
       case 'catch-up':
-        return node.catchUp();
-      case 'sign':
-      case 'assemble':
-        return this.#reconfigure(output, node);
+        node.catchUp();
+        return;
       case 'check-forwarded':
-        return this.#checkForwarded(output);
+        this.#checkForwarded(output);
+        return;
       case 'stop-forwarding':
-        return stopForwarding();
+        stopForwarding().catch(this.dependencies.fail);
+        return;
       default:
-        return this.#report(output);
+        this.#report(output);
     }
   }
 
@@ -539,8 +650,16 @@ export class Session {
     });
   }
 
+  async #reconfigureInOrder(tasks: readonly ReconfigurationTask[], node: Node): Promise<null> {
+    this.#isReconfiguring = true;
+    for (const task of tasks) if (task.epoch === this.epoch) await this.#reconfigure(task, node);
+    this.#isReconfiguring = false;
+    this.#wake();
+    return null;
+  }
+
   /** Signs or stores a reconfiguration. A failure is only logged, because the barrier repeats the task. */
-  async #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>, node: Node): Promise<void> {
+  async #reconfigure(task: ReconfigurationTask, node: Node): Promise<void> {
     const { config, log } = this.dependencies;
     const { epoch } = task;
     const successor = this.proposal?.manifest;

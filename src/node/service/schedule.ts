@@ -4,6 +4,8 @@ import { monotonicTime } from '../../system/time.js';
 
 /** The interval between ticks when nothing wakes the service. */
 export const TICK_MS = 200;
+/** The shortest pause between ticks, however many messages a peer sends. */
+export const PAUSE_MS = 5;
 
 /** Returns the earliest time, on the monotonic clock, for repeating work that began at `start` and has just ended. */
 export const nextAttemptAt = (start: number, minIntervalMs?: number): number =>

@@ -32,7 +32,7 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
-import { nextAttemptAt, TICK_MS } from './schedule.js';
+import { nextAttemptAt, PAUSE_MS, TICK_MS } from './schedule.js';
 
 /** The options for one run of a node, which are not part of `node.json`. */
 export interface ServiceOptions extends StopCondition, Pick<JobContext, 'cut'> {
@@ -49,8 +49,6 @@ export interface ServiceOptions extends StopCondition, Pick<JobContext, 'cut'> {
   readonly onChange?: () => void;
 }
 
-/** The shortest pause between ticks, however many messages a peer sends. */
-const PAUSE_MS = 5;
 /** The delay before a failed session is reopened. It doubles up to {@link LAST_RETRY_MS}. */
 const FIRST_RETRY_MS = 250;
 const LAST_RETRY_MS = 8000;

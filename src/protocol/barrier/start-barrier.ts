@@ -25,7 +25,7 @@ import { StallDetector } from './stall.js';
 import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
 import type { Instant } from './time.js';
 
-/** The id of the only timer. The host answers it with a `tick` input. */
+/** The id of the only timer. The host answers it with a `tick` input, and also ticks soon after any other input. */
 const TICK_TIMER = 'tick';
 /**
  * The interval at which an unchanged status is resent. A status is also resent whenever a link reports a
@@ -123,6 +123,7 @@ export class StartBarrier {
     switch (input.type) {
       case 'tick':
         this.#onTick(input, now);
+        outbox.timer(TICK_TIMER, this.options.pollMs);
         break;
       case 'message':
         this.#onMessage(input.from, input.bytes, now);
@@ -162,7 +163,6 @@ export class StartBarrier {
         forwarder.onLeftBehind(input.from, outbox, now.elapsed);
         break;
     }
-    outbox.timer(TICK_TIMER, input.type === 'tick' ? this.options.pollMs : 0);
     return outbox.take();
   }
 

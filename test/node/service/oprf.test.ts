@@ -1,5 +1,5 @@
 import { readdirSync, statSync, utimesSync } from 'node:fs';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
@@ -18,6 +18,7 @@ import { faultsOf } from '../../../src/node/reconciliation/epochs-panel.js';
 import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
 import type { ConnectedBank, SessionDependencies } from '../../../src/node/reconciliation/types.js';
+import { TICK_MS } from '../../../src/node/service/schedule.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStage, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
@@ -334,6 +335,7 @@ describe('entering an epoch under the private profile', () => {
           data,
           directory: world.path,
           results: world.path,
+          successors: world.path,
           epochs: { follow: [] },
         },
         log: { write() {}, throttled() {}, alert() {} },
@@ -345,6 +347,11 @@ describe('entering an epoch under the private profile', () => {
       } as unknown as SessionDependencies,
       suite,
     );
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(async () => {
+      await session.close();
+      vi.useRealTimers();
+    });
     const reads = vi.spyOn(session.reader, 'read').mock.results;
     const evaluate = vi.fn(async () => ({ end: 'done' }));
     const status = async () => ({
@@ -360,7 +367,7 @@ describe('entering an epoch under the private profile', () => {
       },
       linked: () => [1, 2, 3],
       announce() {},
-      stopForwarding() {},
+      async stopForwarding() {},
     };
     const stageAt = async (now: number) => {
       at.now = now;
@@ -369,7 +376,9 @@ describe('entering an epoch under the private profile', () => {
         session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status, now) });
       }
       for (let turn = 0; turn < 3; turn++) {
-        await session.tick(connected as unknown as ConnectedBank, true);
+        await session.grantClearance(connected as unknown as ConnectedBank, true);
+        vi.advanceTimersByTime(TICK_MS);
+        await new Promise(setImmediate);
         await reads.at(-1)?.value;
       }
       return session.barrier.status.stage;

@@ -1,24 +1,36 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
+import { MAX_QUEUED_BYTES } from '../../../src/host/inbox.js';
 import { StateFile } from '../../../src/host/storage/state-file.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
+import { PAUSE_MS, TICK_MS } from '../../../src/node/service/schedule.js';
 import { MANIFEST, suite } from './world.js';
 
-it('a bank that cannot get its base logs the remedy and the stall, and is not ready for both reasons', async () => {
+/** Lets timers expire, and gives the host a turn. */
+async function advance(milliseconds: number): Promise<void> {
+  vi.advanceTimersByTime(milliseconds);
+  await new Promise(setImmediate);
+}
+
+/** Opens the session of a bank that lacks the base of epoch 1. */
+async function openSession() {
   const directory = mkdtempSync(join(tmpdir(), 'concordat-stall-'));
   const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => {
+    vi.useRealTimers();
     clock.mockRestore();
     rmSync(directory, { recursive: true });
   });
   const alert = vi.fn();
+  const throttled = vi.fn();
   const dependencies = {
-    config: { bank: 'a', directory, epochs: { follow: [] } },
-    log: { alert },
+    config: { bank: 'a', directory, successors: directory, epochs: { follow: [] } },
+    log: { alert, throttled },
     monitor: { output() {} },
     results: { state: new StateFile(directory), progress: { served: 0 } },
     schedule: { due: () => 0 },
@@ -27,13 +39,21 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
   };
   const consortium = { manifest: MANIFEST, chain: genesisChain(MANIFEST), earlierEpochs: [] };
   const session = new Session(consortium as never, dependencies as never, suite);
+  onTestFinished(() => session.close());
   session.step({ type: 'sealed', next: 1, run: 0 });
   const connected = {
     node: { next: { epoch: 1 }, base: null, mayAbandon: true },
     linked: () => [1, 2],
-    announce() {},
+    announce: vi.fn(),
   };
-  await session.tick(connected as never, true);
+  await session.grantClearance(connected as never, true);
+  await advance(PAUSE_MS);
+  connected.announce.mockClear();
+  return { session, connected, clock, alert, throttled };
+}
+
+it('a bank that cannot get its base logs the remedy and the stall, and is not ready for both reasons', async () => {
+  const { session, clock, alert } = await openSession();
   expect(session.notReadyReason).toMatch(/^it is fetching/);
 
   const base = memoryBases(MANIFEST).empty.summary;
@@ -42,7 +62,8 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
   alert.mockClear();
   session.onOutput({ type: 'base-unavailable', base, lacking: [1, 2, 3] });
   clock.mockReturnValue(600_000);
-  await session.tick(connected as never, true);
+  // Only the host's timer makes the barrier look at the clock.
+  await advance(TICK_MS);
   expect(alert.mock.calls).toMatchObject([
     [
       'error',
@@ -52,4 +73,36 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
     ['warn', 'epoch not begun', { reason: expect.stringContaining('a (wish none, stage unavailable)') }],
   ]);
   expect(session.notReadyReason).toBe(alert.mock.calls.map(([, , { reason }]) => reason).join('; '));
+});
+
+it('a stream of messages does not postpone the decisions of the barrier', async () => {
+  const { session, connected } = await openSession();
+  const receive = session.connect('message');
+  session.step({ type: 'resend' });
+  for (let i = 0; i < PAUSE_MS; i++) {
+    receive(3, new Uint8Array());
+    await advance(1);
+  }
+  expect(connected.announce).toHaveBeenCalled();
+});
+
+it('the barrier queues a bounded number of bytes for a peer', async () => {
+  const { session, throttled } = await openSession();
+  const receive = session.connect('message');
+  const message = new Uint8Array(1024);
+  for (let sent = 0; sent <= MAX_QUEUED_BYTES; sent += message.length) receive(3, message);
+  expect(throttled.mock.calls).toEqual([['info', 'message refused', { peer: 'd', code: 'NODE_INBOX_FULL' }]]);
+});
+
+it.each<[string, (session: Session) => void]>([
+  ['a successor is placed', (session) => writeFileSync(session.successorFile, '')],
+  ['a seal', (session) => session.step({ type: 'sealed', next: 2, run: 0 })],
+])('after %s, the barrier waits for a new clearance', async (_, change) => {
+  const { session, connected } = await openSession();
+  change(session);
+  session.step({ type: 'resend' });
+  await advance(TICK_MS);
+  expect(connected.announce).not.toHaveBeenCalled();
+  await session.grantClearance(connected as never, true);
+  expect(connected.announce).toHaveBeenCalled();
 });
