@@ -10,7 +10,7 @@ import type { Transport } from '../../host/transport/transport.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { RunStore } from '../storage/run-store.js';
-import type { StoreOptions } from '../storage/store.js';
+import type { BankStore, StoreOptions } from '../storage/store.js';
 import { nodeError } from './node-error.js';
 
 /** The options of a {@link Node}. */
@@ -23,6 +23,8 @@ export interface NodeOptions extends StoreOptions {
   readonly receivers?: Partial<Record<Channel, (from: number, message: Uint8Array) => void>>;
   /** The claims of the epoch's runs. A caller that names runs to `Node.reconcile` stores them here first. */
   readonly runs?: RunStore;
+  /** Brings the open store up to date with the caller's own state, before the bank is restored from it. */
+  readonly recover?: (store: BankStore) => Promise<void>;
   /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
   /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */

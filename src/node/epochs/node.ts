@@ -154,6 +154,7 @@ export class Node {
     let oprf: OprfHost | null = null;
     let bases: StoredBases | null = null;
     try {
+      await options.recover?.(store);
       bases = await openBankBases(options);
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));

@@ -61,7 +61,6 @@ export async function openConnectedBank(
     log,
     keepEpochs,
   };
-  await recoverStore(store, dependencies, setup.suite);
   const onOprf = (event: OprfEvent): void =>
     event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
   const oprf = manifest.oprf
@@ -86,6 +85,7 @@ export async function openConnectedBank(
       },
     },
     runs: session.runs,
+    recover: (opened) => recoverStore(opened, store, dependencies, setup.suite),
     onOutput: (event) => session.onOutput(event),
     onFailure: dependencies.fail,
   }).finally(() => oprf?.share?.fill(0));
@@ -183,28 +183,24 @@ export async function logStateOf(
  * again, forever if the other banks went down with it.
  */
 async function recoverStore(
+  store: BankStore,
   options: StoreOptions,
   { log, results }: SessionDependencies,
   suite: Suite,
 ): Promise<void> {
   if (options.log === 'new' || options.log === 'lost') return;
   const { manifest } = options;
-  const store = await BankStore.open(options);
-  try {
-    const { chain, dropped } = store;
-    const { published } = results.progress;
-    if (dropped.length > 0)
-      log.alert('warn', 'incomplete record dropped', {
-        bytes: dropped.reduce((sum, { bytes }) => sum + bytes, 0),
-        reason: `this is expected after a power failure or a full disk; if ${options.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
-      });
-    const [sealed] = (chain.epoch < published && (await store.page(chain.epoch))) || [];
-    if (sealed)
-      await store.advance(
-        extendChain({ manifest, suite, chain }, decode(sealedEpochCodec(manifest.size), sealed)),
-        [],
-      );
-  } finally {
-    await store.close();
-  }
+  const { chain, dropped } = store;
+  const { published } = results.progress;
+  if (dropped.length > 0)
+    log.alert('warn', 'incomplete record dropped', {
+      bytes: dropped.reduce((sum, { bytes }) => sum + bytes, 0),
+      reason: `this is expected after a power failure or a full disk; if ${options.directory} was copied or damaged instead, stop the node and start it once with --log lost`,
+    });
+  const [sealed] = (chain.epoch < published && (await store.page(chain.epoch))) || [];
+  if (sealed)
+    await store.advance(
+      extendChain({ manifest, suite, chain }, decode(sealedEpochCodec(manifest.size), sealed)),
+      [],
+    );
 }
