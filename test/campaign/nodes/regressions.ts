@@ -15,18 +15,22 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'the files of a result survive a power failure': () => runSeed(31),
   'the banks go on after the only one with the seal has crashed before sending it': () => runSeed(196),
   'a bank starts after a power failure has left its old share half erased': () => runSeed(1111),
-  'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285),
+  'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285, 1),
   'a bank that has missed two manifests says so, and follows once it is given the files': () => runSeed(1531),
   'a power failure while a lost log is replaced does not return a bank to the previous manifest': async () =>
     interruptRecovery(await cryptography()),
   'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': () =>
-    runSeed(201928),
+    runSeed(201928, 5),
   'a removed bank restarts to help close the log': () => runSeed(202067),
 };
 
-/** Runs a seed, and returns the situations that occurred. Rejects with the first violation. */
-export async function runSeed(seed: number): Promise<Verdict['coverage']> {
-  const { violations, coverage } = await runNodes(drawNodeScenario(seed), await cryptography());
+/**
+ * Runs a seed, and returns the situations that occurred. Rejects with the first violation.
+ * @param timingSeed the seed of the delays. If a change to the node hides a fault, another value may show it again.
+ */
+export async function runSeed(seed: number, timingSeed = seed): Promise<Verdict['coverage']> {
+  const scenario = { ...drawNodeScenario(seed), seed: timingSeed };
+  const { violations, coverage } = await runNodes(scenario, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
   return coverage;
 }
