@@ -171,9 +171,14 @@ export class OprfStatusTracker {
     this.ensureOutputs(host, found.claims);
   }
 
+  /** Whether the usage counters are too old to decide how long to wait for other banks. */
+  get isPollDue(): boolean {
+    return monotonicTime() >= this.#pollAt;
+  }
+
   /** Reads the usage counters, and retries writing any unwritten evidence. */
   async poll(host: NodeOprf): Promise<void> {
-    if (monotonicTime() < this.#pollAt) return;
+    if (!this.isPollDue) return;
     this.#pollAt = monotonicTime() + POLL_MS;
     this.status = await host.status();
     this.#grantedBefore ??= this.status.usage.map(({ total, used }) => total - used);

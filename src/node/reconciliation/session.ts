@@ -389,13 +389,16 @@ export class Session {
     if (!inputs.some(({ type }) => type === 'timer')) return [];
     this.#isDecisionDue = false;
     if (this.#isReconfiguring) return [];
-    const clearance = this.#clearance;
-    if (clearance?.epoch === this.epoch && clearance.modifiedAt === this.#successorModifiedAt)
-      return [this.#decide(clearance)];
-    // The bank must not enter an epoch for which the operator has just placed a successor.
+    if (this.#clearance && this.#isCurrent(this.#clearance)) return [this.#decide(this.#clearance)];
     this.#clearance = null;
     this.dependencies.wake();
     return [];
+  }
+
+  #isCurrent({ epoch, modifiedAt }: Clearance): boolean {
+    if (epoch !== this.epoch || this.oprf?.isPollDue) return false;
+    // The bank must not enter an epoch for which the operator has just placed a successor.
+    return modifiedAt === this.#successorModifiedAt;
   }
 
   #decide(clearance: Clearance): BarrierStep {
