@@ -253,7 +253,7 @@ function finish<T>(steps: Generator<void, T>): T {
 }
 
 /** Returns whether an ascending list has a number. */
-function hasNumber(numbers: Uint32Array, number: number): boolean {
+export function hasNumber(numbers: Uint32Array | Float64Array, number: number): boolean {
   let low = 0;
   let high = numbers.length;
   while (low < high) {

@@ -10,7 +10,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import type { Claims } from '../../data/base/claims.js';
+import { type Claims, hasNumber } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { KeyIndex } from '../../data/records/key-order.js';
@@ -69,18 +69,6 @@ const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1
 function fingerprintsOf(digests: Uint8Array): Float64Array {
   const buffer = Buffer.from(digests.buffer, digests.byteOffset, digests.length);
   return new Float64Array(digests.length / DIGEST).map((_, i) => buffer.readUIntBE(DIGEST * i, 6));
-}
-
-/** Returns whether an ascending list contains a value. */
-function contains(sorted: Float64Array, value: number): boolean {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < value) low = middle + 1;
-    else high = middle;
-  }
-  return sorted[low] === value;
 }
 
 /** Returns the fingerprints of stored elements. The digests are the first of three columns after the public key. */
@@ -298,7 +286,7 @@ export class OprfElementFile {
     const sought = fingerprintsOf(digests);
     for (let number = this.#archives - 1; number >= 0 && cache.size < size + total; number--) {
       const held = this.#fingerprints.get(number);
-      if (!held || sought.some((each) => contains(held, each))) await this.#readArchive(number, wanted);
+      if (!held || sought.some((each) => hasNumber(held, each))) await this.#readArchive(number, wanted);
     }
     if (cache.size > size) await this.#file!.replace(this.#records());
   }
@@ -341,7 +329,7 @@ export class OprfElementFile {
   #forgetAbandoned(lacking: Float64Array): void {
     for (const each of this.#counted) {
       if (this.#counted.size <= lacking.length + Math.max(MIN_ABANDONED, 2 * this.largest)) return;
-      if (!contains(lacking, each)) this.#counted.delete(each);
+      if (!hasNumber(lacking, each)) this.#counted.delete(each);
     }
   }
 
