@@ -37,7 +37,7 @@ const reasonOf = (error: unknown): string =>
   resultCodeOf(error) ? (error as Error).message : systemReason(error);
 
 /**
- * The file `node.sqlite` in a state folder. It is opened on first use, and created by the first write. One process may
+ * The file `node.sqlite` in a folder. It is opened on first use, and created by the first write. One process may
  * write, and any number may read. Methods throw `INPUT_UNREADABLE`, `OUTPUT_FAILED` or `SQLITE_PACKAGE_MISSING`.
  */
 export class StateFile {
@@ -45,7 +45,11 @@ export class StateFile {
   #connection: Database | null = null;
   #isInTransaction = false;
 
-  constructor(directory: string) {
+  /** @param mode the permissions of a new file */
+  constructor(
+    directory: string,
+    private readonly mode = SECRET_FILE,
+  ) {
     this.path = join(directory, 'node.sqlite');
   }
 
@@ -99,7 +103,7 @@ export class StateFile {
         // The operator may have removed a damaged file that is still open.
         this.close();
         // SQLite gives its journal the same permissions.
-        createFiles([{ path: this.path, text: '', mode: SECRET_FILE }]);
+        createFiles([{ path: this.path, text: '', mode: this.mode }]);
       }
       if (!this.#hasTable) this.#database.exec(TABLE);
       const result = inTransaction(this.#database, write);

@@ -1,20 +1,20 @@
 /**
  * Stores the versions of a list of lines as deltas, so that a list that stays the same takes no further space. A version
- * is named by the epoch in which the list changed. Its file has a header that names the version before it and the
- * removed lines, then the added lines, and then a checksum. As in Mercurial's revlog, a version is written whole once
- * its chain of deltas has become too expensive to read. Files never change, so a plain copy of the folder is valid.
+ * is named by the epoch in which the list changed. In SQLite it is a header, which names the version before it and the
+ * removed lines, and then the added lines. As in Mercurial's revlog, a version is written whole once its chain of
+ * deltas has become too expensive to read.
  */
 
-import { createHash } from 'node:crypto';
-import { basename } from 'node:path';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { asOutput, inputError } from '../../system/errors.js';
-import { existsSync, rmSync } from '../../system/files.js';
-import { readInput } from '../../system/input.js';
-import { makeDirectory, replaceFile } from '../../system/output.js';
-import { epochFolder, pathsIn } from './files.js';
+import { isDamage } from '../../host/storage/sqlite.js';
+import { StateFile } from '../../host/storage/state-file.js';
+import { asOutput, inputError, outputError } from '../../system/errors.js';
+import { renameSync } from '../../system/files.js';
+import { makeDirectory } from '../../system/output.js';
 
-/** The most files that are read for one version. */
+/** Lines are stored in pieces, because all together can exceed the maximum length of a string. */
+const LINES_PER_PIECE = 256;
+/** The most deltas that are read for one version. */
 const MAX_CHAIN = 100;
 
 /** One version of the list. */
@@ -26,9 +26,9 @@ export interface LineVersion {
 }
 
 interface ReadVersion extends LineVersion {
-  /** The versions whose files were read, starting with a whole one. */
+  /** The versions that were read, starting with a whole one. */
   readonly chain: readonly number[];
-  /** The number of lines in those files. */
+  /** The number of lines in those versions. */
   readonly linesRead: number;
 }
 
@@ -36,19 +36,20 @@ interface Header {
   readonly since: number | null;
   /** The positions of the removed lines in that version. */
   readonly removed: readonly number[];
+  /** The number of added lines. */
+  readonly count: number;
 }
 
-function checksumOf(lines: readonly string[]): string {
-  const hash = createHash('sha256');
-  for (const line of lines) hash.update(line).update('\n');
-  return hash.digest('hex');
+function* piecesOf(header: Header, lines: readonly string[]): Generator<Uint8Array> {
+  yield Buffer.from(JSON.stringify(header));
+  for (let from = 0; from < lines.length; from += LINES_PER_PIECE)
+    yield Buffer.from(lines.slice(from, from + LINES_PER_PIECE).join('\n'));
 }
 
-/** Decodes line by line, because a file can exceed the maximum length of a string. */
-function* linesOf(bytes: Uint8Array): Generator<string> {
-  const decoder = new TextDecoder();
-  for (let start = 0, end = bytes.indexOf(10); end >= 0; start = end + 1, end = bytes.indexOf(10, start))
-    yield decoder.decode(bytes.subarray(start, end));
+class HistoryFile extends StateFile {
+  override throwDamaged(cause?: unknown): never {
+    return inputError(this.path, 'it is truncated or damaged', {}, { cause });
+  }
 }
 
 /** Compares two lists as multisets. */
@@ -79,19 +80,23 @@ export class LineHistory {
   ) {}
 
   /**
-   * Returns a version, or null if one of its files is missing.
+   * Returns a version, or null if one of its deltas is missing.
    * @throws `INPUT_UNREADABLE`
    */
   read(changedIn: number): ReadVersion | null {
+    return this.#withFile((file) => this.#readFrom(file, changedIn));
+  }
+
+  #readFrom(file: StateFile, changedIn: number): ReadVersion | null {
     if (this.#last?.changedIn === changedIn) return this.#last;
-    const file = this.#file(changedIn);
-    if (!existsSync(file)) return null;
-    const added = [...linesOf(readInput(file))];
-    const checksum = added.pop();
-    if (checksum !== checksumOf(added)) inputError(file, 'it is truncated or damaged');
-    const { since, removed }: Header = JSON.parse(added.shift()!);
-    if (since !== null && since >= changedIn) inputError(file, 'it belongs to a later epoch');
-    const before = since === null ? { lines: [], chain: [], linesRead: 0 } : this.read(since);
+    const [header, ...pieces] = Array.from(file.pieces(`${changedIn}`), (piece) =>
+      new TextDecoder().decode(piece),
+    );
+    if (!header) return null;
+    const { since, removed, count }: Header = JSON.parse(header);
+    const added = pieces.flatMap((piece) => piece.split('\n'));
+    if (added.length !== count || (since !== null && since >= changedIn)) file.throwDamaged();
+    const before = since === null ? { lines: [], chain: [], linesRead: 0 } : this.#readFrom(file, since);
     if (!before) return null;
     const gone = new Set(removed);
     this.#last = {
@@ -115,30 +120,51 @@ export class LineHistory {
     const ordered = [...kept, ...added];
     const isDelta =
       before && before.chain.length < MAX_CHAIN && before.linesRead + added.length <= 2 * lines.length;
-    const header: Header = isDelta ? { since, removed } : { since: null, removed: [] };
-    const body = [JSON.stringify(header), ...(isDelta ? added : ordered)];
-    asOutput(this.folder, () => makeDirectory(this.folder, 0o750));
-    replaceFile(
-      this.#file(epoch),
-      [...body, checksumOf(body)].map((line) => `${line}\n`),
-      { mode: this.mode },
-    );
+    if (isDelta) this.#store(epoch, { since, removed, count: added.length }, added);
+    else this.#store(epoch, { since: null, removed: [], count: ordered.length }, ordered);
     return { changedIn: epoch, lines: ordered };
   }
 
   /**
-   * Deletes the files that neither this version nor a later one needs.
+   * Deletes the deltas that neither this version nor a later one needs.
    * @throws `OUTPUT_FAILED`
    */
   pruneBefore(changedIn: number): void {
-    const before = (epoch: number) =>
-      pathsIn(this.folder, /^\d+\.jsonl$/).filter((file) => Number.parseInt(basename(file), 10) < epoch);
-    if (before(changedIn).length === 0) return;
-    const first = unlessRefused(() => this.read(changedIn))?.chain[0] ?? 0;
-    for (const file of before(first)) asOutput(file, () => rmSync(file));
+    this.#withFile((file) => {
+      const older = (unlessRefused(() => file.names()) ?? []).filter((name) => Number(name) < changedIn);
+      if (older.length === 0) return;
+      const first = unlessRefused(() => this.#readFrom(file, changedIn))?.chain[0] ?? 0;
+      file.transaction(() => {
+        for (const name of older) if (Number(name) < first) file.setPieces(name, []);
+      });
+    });
   }
 
-  #file(changedIn: number): string {
-    return `${epochFolder(this.folder, changedIn)}.jsonl`;
+  /** Stores one version. A file that SQLite finds damaged is set aside, so that later results can be written. */
+  #store(epoch: number, header: Header, lines: readonly string[]): void {
+    asOutput(this.folder, () => makeDirectory(this.folder, 0o750));
+    this.#withFile((file) => {
+      try {
+        file.setPieces(`${epoch}`, piecesOf(header, lines));
+      } catch (error) {
+        if (!isDamage((error as Error).cause)) throw error;
+        this.#last = null;
+        file.close();
+        asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
+        // A delta has lost its chain with the file. The next attempt writes the version whole.
+        if (header.since !== null)
+          outputError(file.path, 'it was damaged, and has been set aside', { cause: error });
+        file.setPieces(`${epoch}`, piecesOf(header, lines));
+      }
+    });
+  }
+
+  #withFile<T>(use: (file: StateFile) => T): T {
+    const file = new HistoryFile(this.folder, this.mode);
+    try {
+      return use(file);
+    } finally {
+      file.close();
+    }
   }
 }

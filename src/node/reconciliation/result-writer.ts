@@ -164,7 +164,7 @@ export class ResultWriter {
       (each) => existsSync(each) && statSync(each).isDirectory(),
     ))
       for (const name of readdirSync(folder))
-        if (/^(\d+(\.\w+\.json|\.jsonl)?|node\.sqlite)\.tmp-[\da-f]{12}$/.test(name))
+        if (/^(\d+(\.\w+\.json)?|node\.sqlite)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
     this.#isSwept = true;
   }

@@ -89,7 +89,7 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
     const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
     expect(served === [...files.get(name)!].join(''), name).toBe(true);
   }
-  expect(statSync(world.at('a/state/breaks/000000.jsonl')).mode & 0o077).toBe(0);
+  expect(statSync(world.at('a/state/breaks/node.sqlite')).mode & 0o077).toBe(0);
 
   // A promise about an invented key arrives after the epoch in which the breaks last changed was pruned.
   const ledgerOfA = () => ledgerAt(world.at('a/node.json'));

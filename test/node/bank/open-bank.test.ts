@@ -311,8 +311,8 @@ describe('the results', () => {
 
     world.write('a/results/000002/list.json', world.text('a/results/000001/list.json'));
     await expect(world.result('a', 2)).rejects.toThrow(/not the sealed ones/);
-    world.write('a/state/breaks/000000.jsonl', '');
-    await expect(world.result('a', 1)).rejects.toThrow(/000000.jsonl: it is truncated/);
+    world.write('a/state/breaks/node.sqlite', 'not a database');
+    await expect(world.result('a', 1)).rejects.toThrow(/node.sqlite: it is truncated/);
   });
 
   it('are refused if the signatures of their seal do not verify', async () => {
