@@ -145,12 +145,11 @@ const selectBreaks = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags
 
 const list: Action = async (flags) => {
   const { ledger } = await open(flags);
-  const { epoch, unnamed, unit } = ledger;
+  const { epoch, unnamed, unit, wording } = ledger;
   const breaks = selectBreaks(ledger, flags).filter((line) => flags.status || isCurrent(line));
-  const where = ledger.effects ? 'only in breaks.csv' : 'on keys that this bank may not know';
   const names = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'] as const;
   if (!flags.json && breaks.length > 0) {
-    const columns = [...names, ledger.effects ? 'effect' : 'promise'].map((title) => ({
+    const columns = [...names, wording.remedy.toLowerCase()].map((title) => ({
       title,
       align: 'left' as const,
       shrinks: title === 'key',
@@ -169,7 +168,7 @@ const list: Action = async (flags) => {
   printLines(flags, { version: 1, epoch, unnamed, breaks }, [
     epoch < 0
       ? `No ${unit} is sealed yet.`
-      : `After ${unit} ${epoch}: ${breaks.length} listed${ledger.effects && unnamed === 0 ? '' : `, and ${unnamed} more ${where}`}.`,
+      : `After ${unit} ${epoch}: ${breaks.length} listed${wording.unlisted(unnamed)}.`,
   ]);
 };
 

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import { partlyHeldKeys } from '../../data/advice/partly-held.js';
 import { findSimilarKeys, type SimilarKeys } from '../../data/advice/similar-keys.js';
-import { readBookFiles, readTableFiles, type TableReadResult } from '../../node/datasets/tables.js';
+import type { TableReadResult } from '../../node/datasets/tables.js';
+import { kindOf } from '../../node/jobs/registry.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable, wrapped } from '../../report/text/layout.js';
 import { counted, grouped } from '../../report/text/numbers.js';
@@ -107,7 +108,7 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   const progress = progressOn(process.stderr);
   const { schema } = source;
   const selected = applySelection(tableFiles(files, banks, source), schema, flags);
-  const read = schema.matching === undefined ? readTableFiles : readBookFiles;
+  const read = await kindOf(schema).fileReader();
   const readings: readonly Reading[] = await read(schema, selected, progress.show);
   const datasets = readings.flatMap(({ bank, table }) =>
     table && 'dataset' in table ? [{ id: bank, dataset: table.dataset }] : [],

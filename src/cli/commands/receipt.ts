@@ -9,6 +9,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { openBaseStore, TEMPORARY } from '../../host/storage/base-store.js';
 import { MATCH_RECEIPTS } from '../../matching/cli/receipt.js';
+import { kindOf } from '../../node/jobs/registry.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { LIST_FILE, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { readSeal } from '../../protocol/seal/documents.js';
@@ -121,7 +122,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const manifestJson = readJson(manifestFile);
   const suite = defaultSuite(await loadBls());
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
-  if (manifest.schema.matching) usageError('--key: these parties match rows and have no table; give --match');
+  kindOf(manifest.schema).expectKeyReceipts?.();
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
   const transcript = flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined;

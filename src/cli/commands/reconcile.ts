@@ -6,6 +6,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { readerWithState } from '../../node/feeds/export-state.js';
+import { kindOf } from '../../node/jobs/registry.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { DatasetsOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
@@ -285,8 +286,7 @@ function expectSealedBy(reader: string | undefined, { report }: ReconcileOutcome
 
 /** Refuses a schema for matching, and one that names an unknown bank or a function, which only the library can supply. */
 function expectUsableSchema({ file, schema }: SchemaFile, banks: readonly string[]): void {
-  if (schema.matching !== undefined)
-    usageError(`${file} has \`matching\` rules: use \`concordat match\`, or a schema with a \`key\``);
+  kindOf(schema).expectReconcilable?.(file);
   for (const { name, resolve } of schema.fields)
     if (typeof resolve !== 'string' && 'function' in resolve)
       usageError(

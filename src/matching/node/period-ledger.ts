@@ -30,6 +30,14 @@ const refusePromise = (): never => ledgerError('bilateral matching has no promis
 /** The ledger of bilateral matching. Periods take the place of epochs, and a resolution can have an effect. */
 export class PeriodLedger extends Ledger implements ResolutionEffects {
   readonly unit = 'period';
+  readonly wording: Ledger['wording'] = {
+    subject: 'Row',
+    remedy: 'Effect',
+    propose: 'Explain only',
+    unusedFilters: ['promised'],
+    whyUnlisted: 'there are too many (see breaks.csv)',
+    unlisted: (count) => (count === 0 ? '' : `, and ${count} more only in breaks.csv`),
+  };
   override readonly effects = this;
   readonly promise: Ledger['promise'] = refusePromise;
   readonly adopt: Ledger['adopt'] = refusePromise;

@@ -70,6 +70,9 @@ export const MATCHING_RULES: ConsortiumRules = {
   takesRecords: true,
   takesPartitions: false,
   needsRecords: () => true,
+  expectReconcilable: (file) =>
+    usageError(`${file} has \`matching\` rules: use \`concordat match\`, or a schema with a \`key\``),
+  expectKeyReceipts: () => usageError('--key: these parties match rows and have no table; give --match'),
   expectSettings: expectMatchingSettings,
   expectNodeTerms({ replication }, file) {
     if (replication?.machine)

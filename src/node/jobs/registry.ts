@@ -9,6 +9,7 @@ import type { Schema } from '../../data/schema/schema-types.js';
 import { MATCHING_RULES } from '../../matching/node/terms.js';
 import { LOG_RULES } from '../../replication/node/rules.js';
 import { usageError } from '../../system/errors.js';
+import type { readBookFiles, readTableFiles } from '../datasets/tables.js';
 import type { LedgerOptions } from '../ledger/contract.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
@@ -21,6 +22,8 @@ import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 interface ConsortiumKind extends ConsortiumRules {
   /** Reports what the jobs lack in a node's configuration, and returns the function that creates them. */
   inspect(inspection: Inspection): Promise<CreateJobs>;
+  /** Imports the function that reads the banks' files for the main job. */
+  fileReader(): Promise<typeof readTableFiles | typeof readBookFiles>;
   /** Creates the break ledger over the results of the main job. */
   createLedger(options: LedgerOptions): Promise<Ledger>;
 }
@@ -36,6 +39,7 @@ export const sideJobs = (): Promise<SideJob[]> => Promise.all(SIDE_JOBS.map((loa
 /** The kind that reconciles a table, and may also run the side jobs. */
 export const TABLE: ConsortiumKind = {
   ...TABLE_RULES,
+  fileReader: async () => (await import('../datasets/tables.js')).readTableFiles,
   async inspect(inspection) {
     const { inspectReconciliation, inspectWithoutTable } = await import('../reconciliation/inspect.js');
     const others: ((context: JobContext) => Job)[] = [];
@@ -56,6 +60,7 @@ const KINDS: readonly ConsortiumKind[] = [
   // Bilateral matching runs the log with a state machine of its own.
   {
     ...MATCHING_RULES,
+    fileReader: async () => (await import('../datasets/tables.js')).readBookFiles,
     async inspect(inspection) {
       const { inspectMatching } = await import('../../matching/node/inspect.js');
       return inspectMatching(inspection);

@@ -33,6 +33,14 @@ import {
 /** The ledger of a consortium that reconciles a table. It reads sealed epochs, and judges the banks' promises by them. */
 export class EpochLedger extends Ledger {
   readonly unit = 'epoch';
+  readonly wording: Ledger['wording'] = {
+    subject: 'Key',
+    remedy: 'Promise',
+    propose: 'Propose resolution',
+    unusedFilters: ['approved', 'matched'],
+    whyUnlisted: 'this bank may not know their keys',
+    unlisted: (count) => `, and ${count} more on keys that this bank may not know`,
+  };
   readonly epochs = new Map<number, StoredEpoch>();
   readonly #promises = new Map<string, PromiseStatement & PromiseVerdict>();
   readonly #observations = new LineHistory(observationsFolder(this.options.results));

@@ -81,6 +81,21 @@ export function createJsonFile(path: string, content: object): void {
   createFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
 
+/** The words in which the operator's page and the commands present a job's breaks. */
+interface LedgerWording {
+  /** The title of the column that names a break. */
+  readonly subject: string;
+  /** The title of the column that shows how a break will be fixed. */
+  readonly remedy: string;
+  /** The label of a proposal that has no effect. */
+  readonly propose: string;
+  /** The filters that no break of this job can pass. */
+  readonly unusedFilters: readonly string[];
+  readonly whyUnlisted: string;
+  /** Returns the clause about unlisted breaks that follows the number of listed ones. */
+  unlisted(count: number): string;
+}
+
 /**
  * One bank's breaks, computed from its results and its signed statements. There is no other state that could
  * disagree with them.
@@ -88,6 +103,7 @@ export function createJsonFile(path: string, content: object): void {
 export abstract class Ledger {
   /** The word for what {@link epoch} counts. */
   abstract readonly unit: 'epoch' | 'period';
+  abstract readonly wording: LedgerWording;
   /** The effects of resolutions, or null if a resolution only explains its break. */
   readonly effects: ResolutionEffects | null = null;
   readonly journal: LedgerJournal;

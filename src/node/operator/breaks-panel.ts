@@ -61,9 +61,8 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       if (wanted === 'promised') return line.promises.length > 0;
       return wanted === 'current' ? isCurrent(line) : line.status === wanted;
     });
-  const isMatching = ledger.effects !== null;
-  const unused = isMatching ? ['promised'] : ['approved', 'matched'];
-  const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unused.includes(each));
+  const { subject, remedy, unusedFilters, whyUnlisted } = ledger.wording;
+  const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unusedFilters.includes(each));
   const chosen = query.get('status') ?? 'current';
   const lines = having(chosen);
   const asked = Number(query.get('skip'));
@@ -93,9 +92,9 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     .slice(-3);
   return html`<div>${broken.map((each) => html`<p class="callout">Promise of ${promiseText(each)}.</p>`)}</div>
 <div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', [isMatching ? 'Row' : 'Key', 'Field', 'Class', 'Status', `Age (${ledger.unit}s)`, 'Owner', 'Reason', isMatching ? 'Effect' : 'Promise'], rows) : remark('There are none.')}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ledger.unit}s)`, 'Owner', 'Reason', remedy], rows) : remark('There are none.')}</div>
 <div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
-<div>${ledger.unnamed > 0 ? remark(`Not listed, as ${isMatching ? 'there are too many (see breaks.csv)' : 'this bank may not know their keys'}: ${ledger.unnamed}.`) : ''}</div>`;
+<div>${ledger.unnamed > 0 ? remark(`Not listed, as ${whyUnlisted}: ${ledger.unnamed}.`) : ''}</div>`;
 }
 
 /** Renders the breaks that can be ticked for a manual match. */
@@ -136,7 +135,7 @@ export function breakDialog(ledger: Ledger, id: string) {
   let resolution = [
     select('reason', 'Reason', reasonsOf(ledger.manifest.schema)),
     ...effects.map((effect) => button(effect, `Propose ${effect}`)),
-    button('propose', ledger.effects ? 'Explain only' : 'Propose resolution'),
+    button('propose', ledger.wording.propose),
   ];
   if (line.proposal)
     resolution = [

@@ -64,6 +64,10 @@ export interface ConsortiumRules {
   readonly takesPartitions: boolean;
   /** Returns whether a node with these terms cannot run without records. */
   needsRecords(terms: NodeTerms): boolean;
+  /** Checks that `concordat reconcile` can use the schema in `file`. */
+  expectReconcilable?(file: string): void;
+  /** Checks that a receipt can be requested by key. */
+  expectKeyReceipts?(): void;
   /** Checks the settings of a manifest, before anybody signs it. */
   expectSettings?(settings: Settings, consortium: NewConsortium): void;
   /** Checks that a node could run with the terms in `file`, among so many banks. */
