@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { withStateFile } from '../../../src/host/storage/state-file.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
@@ -27,7 +27,13 @@ it('ignores a version that a crash left without a folder', () => {
   expect(history().read(2)!.lines).toEqual([...'aby']);
 });
 
+function changeLine(): void {
+  const file = folder.at('node.sqlite');
+  writeFileSync(file, readFileSync(file, 'latin1').replace('\nb\n', '\nx\n'), 'latin1');
+}
+
 it.each([
+  ['changed', changeLine],
   ['lost', () => rmSync(folder.at('node.sqlite'))],
   ['damaged', () => folder.write('node.sqlite', 'not a database')],
   [
