@@ -59,8 +59,12 @@ export class EpochLedger extends Ledger {
     return this;
   }
 
-  protected readResults(): Promise<void> {
-    return this.readNew(this.#epochFolders(), (folder) => this.#addEpoch(Number(basename(folder))));
+  protected async readResults(): Promise<void> {
+    try {
+      await this.readNew(this.#epochFolders(), (folder) => this.#addEpoch(Number(basename(folder))));
+    } finally {
+      this.#observations.close();
+    }
   }
 
   /** Lists the folders of all epochs, including those that were pruned before this ledger read them. */

@@ -71,23 +71,24 @@ function compare(before: readonly string[], after: readonly string[]) {
 
 /** The versions in one folder. It remembers the one that it read last. */
 export class LineHistory {
+  readonly #file: StateFile;
   #last: ReadVersion | null = null;
 
   /** @param mode the permissions of new files */
   constructor(
     private readonly folder: string,
-    private readonly mode = 0o640,
-  ) {}
+    mode = 0o640,
+  ) {
+    this.#file = new HistoryFile(folder, mode);
+  }
 
   /**
-   * Returns a version, or null if one of its deltas is missing.
+   * Returns a version, or null if one of its deltas is missing. The file stays open until `close`, because on
+   * Node.js 20 each connection holds its descriptor and memory until it is garbage collected.
    * @throws `INPUT_UNREADABLE`
    */
   read(changedIn: number): ReadVersion | null {
-    return this.#withFile((file) => this.#readFrom(file, changedIn));
-  }
-
-  #readFrom(file: StateFile, changedIn: number): ReadVersion | null {
+    const file = this.#file;
     if (this.#last?.changedIn === changedIn) return this.#last;
     const [header, ...pieces] = Array.from(file.pieces(`${changedIn}`), (piece) =>
       new TextDecoder().decode(piece),
@@ -96,7 +97,7 @@ export class LineHistory {
     const { since, removed, count }: Header = JSON.parse(header);
     const added = pieces.flatMap((piece) => piece.split('\n'));
     if (added.length !== count || (since !== null && since >= changedIn)) file.throwDamaged();
-    const before = since === null ? { lines: [], chain: [], linesRead: 0 } : this.#readFrom(file, since);
+    const before = since === null ? { lines: [], chain: [], linesRead: 0 } : this.read(since);
     if (!before) return null;
     const gone = new Set(removed);
     this.#last = {
@@ -116,7 +117,10 @@ export class LineHistory {
   write(epoch: number, since: number | null, lines: readonly string[]): LineVersion {
     const before = since !== null && since < epoch ? unlessRefused(() => this.read(since)) : null;
     const { kept, removed, added } = compare(before?.lines ?? [], lines);
-    if (before && removed.length + added.length === 0) return before;
+    if (before && removed.length + added.length === 0) {
+      this.close();
+      return before;
+    }
     const ordered = [...kept, ...added];
     const isDelta =
       before && before.chain.length < MAX_CHAIN && before.linesRead + added.length <= 2 * lines.length;
@@ -133,11 +137,16 @@ export class LineHistory {
     this.#withFile((file) => {
       const older = (unlessRefused(() => file.names()) ?? []).filter((name) => Number(name) < changedIn);
       if (older.length === 0) return;
-      const first = unlessRefused(() => this.#readFrom(file, changedIn))?.chain[0] ?? 0;
+      const first = unlessRefused(() => this.read(changedIn))?.chain[0] ?? 0;
       file.transaction(() => {
         for (const name of older) if (Number(name) < first) file.setPieces(name, []);
       });
     });
+  }
+
+  /** Closes the file until its next use. */
+  close(): void {
+    this.#file.close();
   }
 
   /** Stores one version. A file that SQLite finds damaged is set aside, so that later results can be written. */
@@ -160,11 +169,10 @@ export class LineHistory {
   }
 
   #withFile<T>(use: (file: StateFile) => T): T {
-    const file = new HistoryFile(this.folder, this.mode);
     try {
-      return use(file);
+      return use(this.#file);
     } finally {
-      file.close();
+      this.close();
     }
   }
 }

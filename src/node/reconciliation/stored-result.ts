@@ -163,6 +163,7 @@ export class StoredResults {
   }
 
   close(): void {
+    this.#history.close();
     this.#bases?.close();
   }
 }
