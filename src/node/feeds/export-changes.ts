@@ -10,10 +10,7 @@ import { readCsv } from '../../sources/readers/csv/read-csv.js';
 import type { ReadTable } from '../../sources/table/table-loader.js';
 import { statSync } from '../../system/files.js';
 import { StorageFault } from '../datasets/page-file.js';
-import type { ExportCopy } from './export-copy.js';
-
-/** The largest number of differing rows. With more, a whole read takes less memory and not much more time. */
-const MAX_CHANGED_ROWS = 100_000;
+import { excerptBytes, type RowChanges } from './export-copy.js';
 
 /** The earlier export's rules and keys. Its rows must be independent of each other. */
 interface EarlierTable {
@@ -28,15 +25,12 @@ interface EarlierTable {
  * @throws the errors of `readCsv`, with line numbers that mean nothing
  */
 export function changesBetween(
-  earlier: ExportCopy,
-  later: ExportCopy,
+  rows: RowChanges,
   { schema, dialect, isHeld }: EarlierTable,
 ): { changes: RecordChange[]; removed: ReadTable; added: ReadTable } | null {
-  const rows = later.changesSince(earlier);
-  if (!rows || rows.removed.length + rows.added.length > MAX_CHANGED_ROWS) return null;
   const options = { file: 'the changed rows', dialect };
-  const removed = readCsv(schema, earlier.excerpt(rows.removed), options);
-  const added = readCsv(schema, later.excerpt(rows.added), options);
+  const removed = readCsv(schema, excerptBytes(rows.removed), options);
+  const added = readCsv(schema, excerptBytes(rows.added), options);
   if (!removed.hasIndependentRows || !added.hasIndependentRows) return null;
   const removals = recordsOf(removed).map(({ keyDigest }) => ({ keyDigest, bytes: null }));
   const additions = recordsOf(added);

@@ -62,32 +62,29 @@ export class ExportReader {
     const path = csvPathOf(table.file);
     const rules = rulesOf(table.dialect);
     const version = versionOf(path);
-    const takeCopy = () =>
-      path === null ? null : ExportCopy.of(path, table.dialect, scratch).catch(nullIfRefused);
-    let copy = this.#kept?.rules === rules ? await takeCopy() : null;
-    try {
-      const changed = copy && this.#compare(copy, table.dialect, latestBase());
-      if (changed) {
-        expectUnchanged();
-        const notices = this.#kept!.notices;
-        this.#keep({ copy: copy!, rules, claims: changed, notices });
-        const dated = notices.map((notice) => `when it was last read whole: ${notice}`);
-        return { claims: changed, notices: dated, skipped: 0, isCurrent, expiresAt };
-      }
-      const { dataset, hasIndependentRows, ...diagnostics } = await readLocated(
-        located,
-        { ...settings, scratch },
-        manifest,
-      );
-      const claims = await claimsInBackground(latestBase(), dataset);
-      if (hasIndependentRows) copy ??= await takeCopy();
-      // The copy and the records come from separate reads, between which the file may have changed.
-      const isCopyExact = hasIndependentRows && versionOf(path) === version;
-      this.#keep(copy && isCopyExact ? { copy, rules, claims, notices: diagnostics.notices } : null);
-      return { ...diagnostics, claims };
-    } finally {
-      if (copy !== this.#kept?.copy) copy?.close();
+    const isComparable = path !== null && this.#kept?.rules === rules;
+    const changed =
+      isComparable && (await this.#compare(path, table.dialect, latestBase).catch(nullIfRefused));
+    if (changed) {
+      expectUnchanged();
+      const dated = changed.notices.map((notice) => `when it was last read whole: ${notice}`);
+      return { claims: changed.claims, notices: dated, skipped: 0, isCurrent, expiresAt };
     }
+    const { dataset, hasIndependentRows, ...diagnostics } = await readLocated(
+      located,
+      { ...settings, scratch },
+      manifest,
+    );
+    const claims = await claimsInBackground(latestBase(), dataset);
+    this.close();
+    if (hasIndependentRows && path !== null) {
+      const copy = await ExportCopy.of(path, table.dialect, scratch).catch(nullIfRefused);
+      // The copy and the records come from separate reads, between which the file may have changed.
+      if (copy && versionOf(path) === version)
+        this.#keep({ copy, rules, claims, notices: diagnostics.notices });
+      else copy?.close();
+    }
+    return { ...diagnostics, claims };
   }
 
   /** Moves the last export's records to another base. If that fails, the next export is read whole. */
@@ -119,23 +116,30 @@ export class ExportReader {
     this.#keep(null);
   }
 
-  /** Returns the records of an export by comparing it with the last one, or null if it has to be read whole. */
-  #compare(copy: ExportCopy, dialect: Dialect, base: Base): Claims | null {
+  /** Takes in an export by comparing it with the last one. Returns null if it has to be read whole. */
+  async #compare(path: string, dialect: Dialect, latestBase: () => Base): Promise<KeptExport | null> {
+    const { copy } = this.#kept!;
+    const rows = await copy.changesTo(path);
+    const base = latestBase();
     this.rebase(base);
     const kept = this.#kept;
+    // The reader may have been closed, or taken over, while it compared.
+    if (!rows || kept?.copy !== copy) return null;
+    const isHeld = (key: Uint8Array) => heldRecord(kept.claims, key) !== null;
+    const found = changesBetween(rows, { schema: this.manifest.schema, dialect, isHeld });
+    if (!found) return null;
+    const claims = changeClaims(kept.claims, found.changes);
+    expectProvable(this.manifest, claims.records);
+    // An export without records gets a notice.
+    if (claims.records.size === 0 && claims.removed.length === base.summary.rows) return null;
     try {
-      if (!kept) return null;
-      const isHeld = (key: Uint8Array) => heldRecord(kept.claims, key) !== null;
-      const found = changesBetween(kept.copy, copy, { schema: this.manifest.schema, dialect, isHeld });
-      if (!found) return null;
-      const claims = changeClaims(kept.claims, found.changes);
-      expectProvable(this.manifest, claims.records);
-      // An export without records gets a notice.
-      const isEmpty = claims.records.size === 0 && claims.removed.length === base.summary.rows;
-      return isEmpty ? null : claims;
+      copy.apply(rows);
     } catch (error) {
-      return nullIfRefused(error);
+      this.close();
+      throw error;
     }
+    this.#kept = { ...kept, claims };
+    return this.#kept;
   }
 
   #keep(kept: KeptExport | null): void {

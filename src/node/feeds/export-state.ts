@@ -31,7 +31,7 @@ import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-chan
 import { ExportCopy } from './export-copy.js';
 
 /** The version of state files. Raise it whenever their layout or the meaning of a cell changes. */
-const FORMAT = 1;
+const FORMAT = 2;
 /** The length of the end of a state file: the index's length and the checksum. */
 const TRAILER_BYTES = 4 + DIGEST;
 const BLOCK_BYTES = 2 ** 20;
@@ -53,32 +53,33 @@ export function readerWithState(schema: Schema, folder: string) {
   inFolder(folder, () => makeDirectory(folder, 0o700));
   return async (file: TableFile, readWhole: () => Promise<ReadTable>): Promise<ReadTable> => {
     const path = csvPathOf(file.file);
+    if (path === null) return readWhole();
     const version = versionOf(path);
-    const copy = path === null ? null : await ExportCopy.of(path, file.dialect, {}).catch(nullIfRefused);
-    if (!copy) return readWhole();
+    const state = join(folder, `${hash('sha256', file.bank).slice(0, 32)}.state`);
+    const compared = await readChanges(state, schema, file, path).catch(nullIfRefused);
+    const table = compared?.table ?? (await readWhole());
+    if (!table.hasIndependentRows || !table.noticeFacts) return table;
+    const copy = compared?.copy ?? (await ExportCopy.of(path, file.dialect, {}).catch(nullIfRefused));
     try {
-      const state = join(folder, `${hash('sha256', file.bank).slice(0, 32)}.state`);
-      const table =
-        (await readChanges(state, schema, file, copy).catch(nullIfRefused)) ?? (await readWhole());
       // The copy and the records may come from separate reads, between which the file may have changed.
-      if (table.hasIndependentRows && table.noticeFacts && versionOf(path) === version) {
+      if (copy && versionOf(path) === version) {
         const content = withChecksum(contentOf(copy, table), checksumFor(schema, file));
         inFolder(folder, () => writeAtomically(state, content, { mode: SECRET_FILE }));
       }
       return table;
     } finally {
-      copy.close();
+      copy?.close();
     }
   };
 }
 
-/** Returns the table of an export by comparing it with a state, or null if it has to be read whole. */
+/** Returns the table and the copy of an export by comparing it with a state, or null if it has to be read whole. */
 async function readChanges(
   path: string,
   schema: Schema,
   file: TableFile,
-  copy: ExportCopy,
-): Promise<ReadTable | null> {
+  exportPath: string,
+): Promise<{ table: ReadTable; copy: ExportCopy } | null> {
   const { dialect } = file;
   const state = new SourceFile(path);
   let earlier: ExportCopy | null = null;
@@ -91,7 +92,9 @@ async function readChanges(
     const pages = { read: (page: number) => read(ends[page]!, ends[page + 1]!) };
     const held = Dataset.sorted(schema, new PagedRecords(schema, pages, index.records));
     const isHeld = (key: Uint8Array) => searchKey(held.store, held.rows, key) >= 0;
-    const found = earlier && changesBetween(earlier, copy, { schema, dialect, isHeld });
+    const rows = await earlier?.changesTo(exportPath);
+    if (!earlier || !rows) return null;
+    const found = changesBetween(rows, { schema, dialect, isHeld });
     const noticeFacts =
       found && updatedFacts(index.facts, found.removed.noticeFacts, found.added.noticeFacts);
     if (!noticeFacts) return null;
@@ -100,7 +103,11 @@ async function readChanges(
       (notice) => `${file.file}: ${notice}`,
     );
     // An export without records gets a notice.
-    return dataset.size === 0 ? null : { ...found.added, dataset, notices, noticeFacts };
+    if (dataset.size === 0) return null;
+    const copy = earlier;
+    copy.apply(rows);
+    earlier = null;
+    return { table: { ...found.added, dataset, notices, noticeFacts }, copy };
   } finally {
     earlier?.close();
     state.close();

@@ -9,6 +9,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { ExportReader } from '../../../src/node/feeds/export-reader.js';
+import { RowSet } from '../../../src/node/feeds/row-set.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { definition, recordsOf, schema, sealed } from './tables.js';
@@ -83,6 +84,7 @@ it('any series of exports gives the records and errors of whole reads', async ()
     edits: fc.array(anyEdit, { maxLength: 3 }),
     end: fc.constantFrom('\n', '\n', '\r\n', '\r'),
     hasLastEnd: fc.boolean(),
+    isReversed: fc.boolean(),
   });
   const anyLayout = fc.constantFrom(
     { dialect: {}, head: ['k,v'], foot: [] },
@@ -100,9 +102,10 @@ it('any series of exports gives the records and errors of whole reads', async ()
     anySeries,
     async (under, { dialect, head, foot }, series) => {
       const read = exportsOf(under, dialect);
-      for (const [epoch, { edits, end, hasLastEnd }] of series.entries()) {
+      for (const [epoch, { edits, end, hasLastEnd, isReversed }] of series.entries()) {
         const rows = rowsOf(80);
         for (const { at, removed, added } of edits) rows.splice(at, removed, ...added);
+        if (isReversed) rows.reverse();
         const text =
           [...head, ...rows, ...foot].join(end).replaceAll('#', `${epoch}`) + (hasLastEnd ? end : '');
         if (await read(text)) compared++;
@@ -120,6 +123,18 @@ it('finds changes in an export of several blocks, whose rows span lines', async 
   const changed = rows.map((row, k) => (k % 500 === 0 ? `${k},new` : row)).slice(3);
   expect(await read(fileOf(changed))).toBe(true);
   expect(await read(fileOf([...changed, '100,again']))).toBe(false);
+});
+
+it('writes only the changed rows of an export in a new order, until most rows have changed', async () => {
+  const read = exportsOf(schema);
+  const exportAt = (changes: number) => rowsOf(3000, (k) => (k < changes ? `${changes}` : 'x').repeat(50));
+  await read(fileOf(exportAt(0)));
+  const adding = vi.spyOn(RowSet.prototype, 'add');
+  expect(await read(fileOf(exportAt(5).reverse()))).toBe(true);
+  expect(adding).toHaveBeenCalledTimes(10);
+  for (const changes of [2000, 2001, 0, 5]) expect(await read(fileOf(exportAt(changes).sort()))).toBe(true);
+  expect((adding.mock.contexts.at(-1) as RowSet).size).toBeLessThanOrEqual(6000);
+  adding.mockRestore();
 });
 
 it('reads the whole export whenever a row depends on others, or the rules change', async () => {
