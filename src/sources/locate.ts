@@ -12,7 +12,7 @@ const text = v.optional(v.string());
 const number = v.optional(v.number());
 const description = v.strictObject({
   from: v.string(),
-  format: v.optional(v.picklist(['csv', 'mt940', 'camt053'])),
+  format: v.optional(v.picklist(['csv', 'mt940', 'camt053', 'bai2', 'json'])),
   sheet: text,
   table: text,
   query: text,
@@ -21,6 +21,10 @@ const description = v.strictObject({
   timeoutSeconds: number,
   memoryMiB: number,
 });
+
+/** Returns the name of a packed table without `.gz` or `.zip`, and any other name unchanged. */
+export const unpackedName = (name: string): string =>
+  name.replace(/(\.(?:csv|tsv|txt|dat|jsonl?|ndjson))\.(?:gz|zip)$/i, '$1');
 
 /** Returns whether a name is meant as a URL, even a malformed one. */
 export const isUrl = (name: string): boolean => name.includes('://');
@@ -105,7 +109,7 @@ const readSmallFile = (path: string): string =>
 export function stemOf(name: string): string {
   if (isUrl(name))
     return databaseUrl(name).pathname.slice(1) || sourceError('SOURCE_INVALID', name, 'it names no database');
-  const { from } = splitName(name);
+  const from = unpackedName(splitName(name).from);
   return DESCRIPTION.test(from)
     ? from.replace(DESCRIPTION, '')
     : from.slice(0, from.length - extname(from).length);

@@ -1,5 +1,5 @@
 import { extname } from 'node:path';
-import { isUrl, locate } from './locate.js';
+import { isUrl, locate, unpackedName } from './locate.js';
 import { expectSupportedOptions } from './options.js';
 import { BANK_STATEMENT_FORMATS } from './readers/bank-statements/archive.js';
 import { openBankStatementArchive, openBankStatements } from './readers/bank-statements/open.js';
@@ -10,6 +10,7 @@ import { openPostgres } from './readers/postgres/open.js';
 import { openXlsx } from './readers/xlsx/open.js';
 import type { Source, SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
+import { SourceFile } from './source-file.js';
 
 type Opener = (path: string, options: SourceOptions) => Promise<Source>;
 
@@ -21,21 +22,29 @@ const BINARY_READERS: Readonly<Record<string, Opener>> = {
   '.duckdb': openDuckdb,
 };
 
-const TEXT_FORMATS: readonly SourceOptions['format'][] = ['csv', 'mt940', 'camt053'];
+const TEXT_FORMATS: readonly SourceOptions['format'][] = ['csv', 'mt940', 'camt053', 'bai2', 'json'];
+const JSON_NAME = /\.(jsonl?|ndjson)$/i;
+const PACKED_NAME = /\.(gz|zip)$/i;
 
 /** Returns the path of a source that {@link openSource} reads as CSV, and null for any other source. */
-export function csvPathOf(name: string): string | null {
+export function csvPathOf(name: string, dialect: SourceOptions['dialect']): string | null {
+  if (dialect?.fixedWidth) return null;
   const { from, options } = locate(name);
   const ending = extname(from).toLowerCase();
   const isOther =
-    isUrl(from) || ending in BINARY_READERS || ending in BANK_STATEMENT_FORMATS || ending === '.zip';
+    isUrl(from) ||
+    ending in BINARY_READERS ||
+    ending in BANK_STATEMENT_FORMATS ||
+    PACKED_NAME.test(from) ||
+    JSON_NAME.test(from);
   return !isOther && Object.entries(options).every((option) => option.join() === 'format,csv') ? from : null;
 }
 
 /**
  * Opens a file or a database table, for {@link readSource}. The extension selects the reader, never the content:
  * `.xlsx`, `.xlsm`, `.parquet`, `.duckdb`, `.xml` for camt.052, camt.053 and camt.054, `.sta`, `.mt940` or `.940` for
- * MT940, and `.zip` for an archive of such statements. Any other file is read as CSV, unless `options.format` names
+ * MT940, `.bai` or `.bai2`, `.zip` for an archive of such statements, and `.json`, `.jsonl` or `.ndjson`. A table may be
+ * packed, as in `.csv.gz` or `.csv.zip`. Any other file is read as CSV, unless `options.format` names
  * another format.
  *
  * @param name a file path, `data.xlsx#Sheet`, `data.duckdb#table`, `postgres://user@host/database#table`, or
@@ -53,12 +62,42 @@ export async function openSource(name: string, options: SourceOptions = {}): Pro
   const open = isUrl(from) ? openPostgres : BINARY_READERS[ending];
   if (open && all.format) sourceError('SOURCE_INVALID', name, '"format" applies only to text files');
   if (open) return { ...(await open(from, all)), name };
-  expectSupportedOptions(name, all, 'layout');
-  const format = all.format ?? BANK_STATEMENT_FORMATS[ending];
+  expectSupportedOptions(name, all, 'layout', 'fixedWidth');
+  const format = all.format ?? BANK_STATEMENT_FORMATS[ending] ?? tableFormatOf(from);
   if (format && !TEXT_FORMATS.includes(format))
     sourceError('SOURCE_INVALID', name, `"format" is none of ${TEXT_FORMATS.join(', ')}`);
-  if (ending === '.zip' && format !== 'csv')
-    return { ...(await openBankStatementArchive(from, format, all)), name };
-  const source = format && format !== 'csv' ? openBankStatements(from, format, all) : openCsv(from, all);
+  if (format === 'csv' || format === 'json') return { ...(await openTable(from, format, all)), name };
+  const source =
+    format && ending !== '.zip'
+      ? openBankStatements(from, format, all)
+      : openBankStatementArchive(from, format, all);
   return { ...(await source), name };
+}
+
+function tableFormatOf(path: string): 'csv' | 'json' | undefined {
+  const name = unpackedName(path);
+  if (JSON_NAME.test(name)) return 'json';
+  return /\.zip$/i.test(name) ? undefined : 'csv';
+}
+
+async function openTable(path: string, format: 'csv' | 'json', options: SourceOptions): Promise<Source> {
+  const { dialect } = options;
+  const file = PACKED_NAME.test(path)
+    ? await (await import('./readers/packed.js')).openPacked(path)
+    : new SourceFile(path);
+  try {
+    if (format === 'json') {
+      expectSupportedOptions(path, options);
+      if (dialect?.encoding && dialect.encoding !== 'utf-8')
+        sourceError('SOURCE_INVALID', path, '"encoding" does not apply to JSON, which is UTF-8');
+      const { jsonSource } = await import('./readers/json.js');
+      return await jsonSource(file, dialect);
+    }
+    if (!dialect?.fixedWidth) return await openCsv(path, options, file);
+    const { fixedWidthSource } = await import('./readers/fixed-width.js');
+    return fixedWidthSource(file, dialect, dialect.fixedWidth);
+  } catch (error) {
+    file.close();
+    throw error;
+  }
 }

@@ -24,7 +24,7 @@ export function limitsOf(
 export function expectSupportedOptions(
   name: string,
   options: SourceOptions,
-  ...supported: ('sheet' | 'table' | 'query' | 'layout')[]
+  ...supported: ('sheet' | 'table' | 'query' | 'layout' | 'fixedWidth')[]
 ): void {
   const refuse = (member: string) =>
     sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
@@ -32,6 +32,7 @@ export function expectSupportedOptions(
     if (options[member] !== undefined && !supported.includes(member)) refuse(member);
   for (const member of ['skipLines', 'footerRows', 'columns'] as const)
     if (options.dialect?.[member] && !supported.includes('layout')) refuse(member);
+  if (options.dialect?.fixedWidth && !supported.includes('fixedWidth')) refuse('fixedWidth');
 }
 
 /** Quotes the parts of a qualified name for SQL. */

@@ -61,3 +61,15 @@ export function readWholeFile(path: string, limit: number): Buffer {
     file.close();
   }
 }
+
+/** The bytes of a table, in a file or unpacked in memory. */
+export interface SourceBytes {
+  readonly name: string;
+  readonly size: number;
+  read(from: number, to: number): Buffer;
+  close(): void;
+}
+
+/** Returns the offset after the byte-order mark of UTF-8, or 0 if there is none. */
+export const textStart = (file: SourceBytes): number =>
+  file.size >= 3 && file.read(0, 3).toString() === '\ufeff' ? 3 : 0;

@@ -33,7 +33,7 @@ export interface Source extends TableInfo {
  */
 export interface SourceOptions {
   /** The format of a text file, or of all members of a ZIP archive, if the extension does not tell it. */
-  readonly format?: 'csv' | 'mt940' | 'camt053' | undefined;
+  readonly format?: 'csv' | 'json' | 'bai2' | 'mt940' | 'camt053' | undefined;
   /** The dialect of the source; the plain dialect by default. */
   readonly dialect?: Dialect | undefined;
   /** The schema with which the source will be read. It lets errors suggest dialect settings. */

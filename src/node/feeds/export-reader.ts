@@ -59,7 +59,7 @@ export class ExportReader {
     const { manifest, scratch } = this;
     const located = locateExport(settings, manifest.schema, epoch);
     const { table, isCurrent, expiresAt, expectUnchanged } = located;
-    const path = csvPathOf(table.file);
+    const path = csvPathOf(table.file, table.dialect);
     const rules = rulesOf(table.dialect);
     const version = versionOf(path);
     const isComparable = path !== null && this.#kept?.rules === rules;

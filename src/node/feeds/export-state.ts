@@ -52,7 +52,7 @@ interface StateIndex {
 export function readerWithState(schema: Schema, folder: string) {
   inFolder(folder, () => makeDirectory(folder, 0o700));
   return async (file: TableFile, readWhole: () => Promise<ReadTable>): Promise<ReadTable> => {
-    const path = csvPathOf(file.file);
+    const path = csvPathOf(file.file, file.dialect);
     if (path === null) return readWhole();
     const version = versionOf(path);
     const state = join(folder, `${hash('sha256', file.bank).slice(0, 32)}.state`);

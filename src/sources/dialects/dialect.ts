@@ -20,6 +20,7 @@ import { parseValue, type Value } from '../../data/schema/value.js';
 import { ENCODINGS, type Encoding, encodingNamed } from '../encodings/encodings.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
 import { MAX_CELLS } from './csv-parser.js';
+import { fixedWidthProblem } from './fixed-width.js';
 import { zoneProblem } from './time-zone.js';
 
 /** The reason why a dialect is invalid. */
@@ -73,6 +74,19 @@ export interface Dialect {
    * name for an unneeded column. To replace a header, also skip it with `skipLines`.
    */
   readonly columns: readonly string[] | null;
+  /** The layout of a file without delimiters, which `openSource` reads, or null. */
+  readonly fixedWidth: {
+    /** The first and last byte of each column, from 1. */
+    readonly positions: Readonly<Record<string, readonly [number, number]>>;
+    /** The bytes in each record of a file without line ends. */
+    readonly recordLength?: number;
+    /** The columns whose last digit carries the sign: `12J` is -121. */
+    readonly signed?: readonly string[];
+    /** The record types to read and to skip. Any other type is refused. */
+    readonly types?: Readonly<Record<'column', string> & Record<'read' | 'skip', readonly string[]>>;
+    /** The EBCDIC code page, instead of `encoding`. */
+    readonly ebcdic?: '037' | '273' | '500' | '1140';
+  } | null;
   /**
    * The way debits are marked, by field name: a separate column of debits (the field's own column then has
    * the credits), or an indicator column. An ordinary debit becomes a negative number.
@@ -209,6 +223,7 @@ export const PLAIN_DIALECT: Dialect = {
   encoding: null,
   skipLines: 0,
   columns: null,
+  fixedWidth: null,
   debits: {},
   minus: null,
   negate: [],
@@ -249,6 +264,7 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
     oneOf([...ENCODINGS, null])(typeof value === 'string' ? (encodingNamed(value) ?? value) : value),
   skipLines: countProblem,
   columns: columnsProblem,
+  fixedWidth: fixedWidthProblem,
   debits: debitsProblem,
   minus: oneOf(['reversal', 'debit', 'credit', 'ignored', null]),
   negate: listOf((value) => typeof value === 'string', MAX_FIELDS, 'field names'),
@@ -374,6 +390,10 @@ export function defineDialect(json: unknown): Dialect {
   );
   const encoding = typeof json.encoding === 'string' ? encodingNamed(json.encoding) : null;
   const dialect: Dialect = { ...PLAIN_DIALECT, ...json, encoding, normalise: Object.fromEntries(steps) };
+  for (const member of ['delimiter', 'quote', 'escape', 'columns'] as const)
+    if (dialect.fixedWidth && dialect[member] !== PLAIN_DIALECT[member])
+      refuse(member, 'does not apply with "fixedWidth"');
+  if (dialect.fixedWidth?.ebcdic && encoding) refuse('encoding', 'does not apply with "ebcdic"');
   if (dialect.thousands === dialect.decimal)
     refuse('thousands', 'is the decimal mark too: declare "decimal" beside it');
   if (dialect.negative.includes('DR') && dialect.negative.includes('CR'))

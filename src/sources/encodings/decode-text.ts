@@ -39,11 +39,11 @@ const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^<table/i, 'HTML, as some programs call a spreadsheet: open it in one, and save the sheet as CSV'],
   [/^OFXHEADER|^<OFX>/, 'an OFX statement: convert it to CSV'],
   [/^!(Type|Account|Option):/i, 'QIF: convert it to CSV'],
-  [/^01,[^,\n]*,[^,\n]*,[0-9]{6},[0-9]{4},/, 'BAI2: convert it to CSV'],
+  [/^01,[^,\n]*,[^,\n]*,[0-9]{6},[0-9]{4},/, 'BAI2: convert it to CSV, or name it .bai'],
   [/^101 [0-9 ]{9}[0-9 ]{10}[0-9]{6}/, 'NACHA: convert it to CSV'],
   [/^UNA.{6}|^UNB\+/, 'an EDIFACT message: convert it to CSV'],
   [/^:20:[^\n]*\r?\n:(21|25)/, 'an MT940 statement: name it .sta'],
-  [/^[{[]\s*["{[]/, 'JSON: convert it to CSV'],
+  [/^[{[]\s*["{[]/, 'JSON: convert it to CSV, or name it .json'],
 ];
 
 /**

@@ -138,9 +138,14 @@ function columnsOf(sample: TableSample, ask: (question: string) => void) {
   const { guesses, dialect } = guessColumns({ ...sample, rows });
   const { nulls } = defineDialect(sample.dialect);
   const columns = new Map<string, Column>();
+  const implied = new Map(
+    Object.entries(defineDialect(dialect).impliedDecimals).map(([name, scale]) => [columnKey(name), scale]),
+  );
   for (const [c, header] of headers.entries()) {
     const key = columnKey(header);
     const texts = rows.map(({ cells }) => (nulls.includes(cells[c]!.trim()) ? '' : cells[c]!));
+    const scale = implied.get(key);
+    if (scale !== undefined) guesses[c] = { type: 'decimal', scale, questions: [] };
     if (sample.inexact?.includes(header))
       ask(
         `Column ${JSON.stringify(header)} has no exact reading, and got no field. Is it needed? Then cast it to a decimal or a text.`,

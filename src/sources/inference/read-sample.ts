@@ -21,7 +21,9 @@ export async function readSample(bank: string, file: string, limit: number): Pro
   const declared = (isDeclared ? readJson(beside) : {}) as TableSample['dialect'];
   try {
     const sample =
-      /\.(csv|tsv|txt)$/i.test(file) && sizeOfInput(file) <= MAX_TABLE_BYTES
+      /\.(csv|tsv|txt)$/i.test(file) &&
+      !defineDialect(declared).fixedWidth &&
+      sizeOfInput(file) <= MAX_TABLE_BYTES
         ? csvSample({ bank, file }, readInput(file), declared, limit)
         : await sourceSample(bank, file, declared, limit);
     const question = `${beside} takes precedence over the dialect that is proposed here. Does it declare all of it?`;

@@ -9,7 +9,7 @@ import type { ZipMember } from '../zip.js';
 import type { BankStatement, Diagnostics } from './bank-statement.js';
 
 /** A format of bank statements. */
-export type BankStatementFormat = 'camt053' | 'mt940';
+export type BankStatementFormat = 'camt053' | 'mt940' | 'bai2';
 
 /** The formats of bank statements, by lower-case file extension. */
 export const BANK_STATEMENT_FORMATS: Readonly<Record<string, BankStatementFormat>> = {
@@ -17,6 +17,8 @@ export const BANK_STATEMENT_FORMATS: Readonly<Record<string, BankStatementFormat
   '.sta': 'mt940',
   '.mt940': 'mt940',
   '.940': 'mt940',
+  '.bai': 'bai2',
+  '.bai2': 'bai2',
 };
 
 /** A file of statements, which may be a member of an archive. */
@@ -40,14 +42,11 @@ export async function listBankStatementFiles(
   format: BankStatementFormat | undefined,
   diagnostics: Diagnostics,
 ): Promise<{ format: BankStatementFormat; files: BankStatementFile[] }> {
-  const { listZip } = await importOptional(path, 'yauzl', import('../zip.js'));
-  const bytes = readWholeFile(path, MAX_TABLE_BYTES);
-  const members = await listZip(bytes).catch((error) => failed(path, error));
+  const members = await listMembers(path);
   const { compare } = new Intl.Collator('en', { numeric: true });
   const files: BankStatementFile[] = [];
   let first: { format: BankStatementFormat; name: string } | undefined;
   for (const member of members.sort((a, b) => compare(a.name, b.name))) {
-    if (NO_CONTENT.test(member.name)) continue;
     const name = printable(member.name).slice(-MAX_NAME_LENGTH);
     const own = diagnostics.of(name);
     const found = format ?? BANK_STATEMENT_FORMATS[extname(member.name).toLowerCase()];
@@ -65,12 +64,21 @@ export async function listBankStatementFiles(
     sourceError(
       'SOURCE_INVALID',
       path,
-      `it has no statement (${endings}): unpack it, or give the "format" in a .source.json file`,
+      `it has no statement (${endings}): name it .csv.zip if it holds a table, unpack it, or give the "format" in a .source.json file`,
     );
   return { format: first.format, files };
 }
 
-async function unpack(file: string, member: ZipMember): Promise<Buffer> {
+/** Lists the files of a ZIP archive. */
+export async function listMembers(path: string): Promise<ZipMember[]> {
+  const { listZip } = await importOptional(path, 'yauzl', import('../zip.js'));
+  const bytes = readWholeFile(path, MAX_TABLE_BYTES);
+  const members = await listZip(bytes).catch((error) => failed(path, error));
+  return members.filter(({ name }) => !NO_CONTENT.test(name));
+}
+
+/** Returns the content of a member. */
+export async function unpack(file: string, member: ZipMember): Promise<Buffer> {
   const chunks = [];
   try {
     for await (const chunk of member.chunks()) chunks.push(chunk);

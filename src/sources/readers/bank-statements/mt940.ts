@@ -15,7 +15,7 @@ export const MT940_TEXTS: readonly string[] = ['details', 'information'];
 
 const BALANCE = new RegExp(String.raw`^([CD]) *(\d{6}) *([A-Z]{3}) *(${AMOUNT})$`);
 /** The ISO 4217 currencies without a minor unit, in which an amount without a comma has only one meaning. */
-const WHOLE_CURRENCY = /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/;
+export const WHOLE_CURRENCY = /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/;
 
 /** An amount, and whether it was written with a decimal comma. */
 interface Amount {

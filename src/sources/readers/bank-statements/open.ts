@@ -21,7 +21,7 @@ import { MT940_TEXTS, parseMt940 } from './mt940.js';
 import { declaredLabel, ENCODING_REMEDY, xmlEncoding } from './xml-encoding.js';
 
 /**
- * The size limit for MT940 files, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
+ * The size limit for MT940 and BAI2, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
  * becomes a much larger object in memory.
  */
 const MAX_MT940_BYTES = 2 ** 25;
@@ -36,7 +36,12 @@ interface Contents {
 }
 
 const FORMATS = {
-  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS, read: readMt940 },
+  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS, read: textReader(async () => parseMt940) },
+  bai2: {
+    maxBytes: MAX_MT940_BYTES,
+    texts: ['information'],
+    read: textReader(async () => (await import('./bai2.js')).parseBai2),
+  },
   camt053: { maxBytes: MAX_TABLE_BYTES, texts: CAMT053_TEXTS, read: readCamt },
 };
 
@@ -99,7 +104,14 @@ function sourceOf(
   };
 }
 
-async function readMt940(
+type Parser = (text: string, diagnostics: Diagnostics) => BankStatement[];
+
+function textReader(load: () => Promise<Parser>): typeof readCamt {
+  return async (files, dialect) => readTexts(await load(), files, dialect);
+}
+
+async function readTexts(
+  parse: Parser,
   files: readonly BankStatementFile[],
   dialect: Dialect | undefined,
 ): Promise<Contents> {
@@ -111,7 +123,7 @@ async function readMt940(
     // The first notice about the encoding stands for all members of an archive.
     if (notices.length === 0)
       notices.push(...decoded.notices.map((notice) => (member ? `${member}: ${notice}` : notice)));
-    bankStatements.push(ofFile(parseMt940(decoded.text, diagnostics), diagnostics));
+    bankStatements.push(ofFile(parse(decoded.text, diagnostics), diagnostics));
   }
   return { bankStatements: bankStatements.flat(), notices };
 }

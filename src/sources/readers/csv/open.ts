@@ -4,7 +4,7 @@ import { decodeTable, type TableText } from '../../encodings/decode-text.js';
 import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodings/encodings.js';
 import { legacyFault, utf8Fault } from '../../encodings/error-position.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
-import { SourceFile } from '../../source-file.js';
+import { type SourceBytes, SourceFile } from '../../source-file.js';
 import { tableError } from '../../table-error.js';
 import { csvTable, MAX_TABLE_BYTES } from './read-csv.js';
 
@@ -16,9 +16,12 @@ const MAX_LINE_BYTES = 2 ** 24;
  * in UTF-16 or in an undeclared encoding other than UTF-8. Such a file is read whole, up to 256 MiB.
  * @throws `SourceError`, `TableError`
  */
-export async function openCsv(path: string, options: SourceOptions = {}): Promise<Source> {
+export async function openCsv(
+  path: string,
+  options: SourceOptions = {},
+  file: SourceBytes = new SourceFile(path),
+): Promise<Source> {
   const { dialect = PLAIN_DIALECT, schema } = options;
-  const file = new SourceFile(path);
   try {
     const { rows, ...head } = csvTable(path, textOf(file, dialect.encoding), dialect, schema);
     return { ...head, dialect, batches: () => inBatches(rows), close: async () => file.close() };
@@ -28,7 +31,7 @@ export async function openCsv(path: string, options: SourceOptions = {}): Promis
   }
 }
 
-function textOf(file: SourceFile, declared: Encoding | null): TableText {
+function textOf(file: SourceBytes, declared: Encoding | null): TableText {
   const whole = () => decodeTable(file.name, file.read(0, file.size), declared);
   const fits = file.size <= MAX_TABLE_BYTES;
   const encoding = declared ?? 'utf-8';
@@ -62,7 +65,7 @@ interface Chunk {
  * Reads a file in chunks of whole lines. Apart from UTF-16, no supported encoding uses a line-end byte within
  * a character.
  */
-function* chunksOf(file: SourceFile): Generator<Chunk> {
+function* chunksOf(file: SourceBytes): Generator<Chunk> {
   for (let offset = 0, length = CHUNK_BYTES; offset < file.size; ) {
     const bytes = file.read(offset, Math.min(offset + length, file.size));
     // A CR in the last byte may be followed by an LF, so do not split there.
@@ -78,7 +81,7 @@ function* chunksOf(file: SourceFile): Generator<Chunk> {
   }
 }
 
-function isAllUtf8(file: SourceFile): boolean {
+function isAllUtf8(file: SourceBytes): boolean {
   for (const { bytes } of chunksOf(file)) if (!isUtf8(bytes)) return false;
   return true;
 }

@@ -4,6 +4,7 @@ import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
 import { type Dialect, PLAIN_DIALECT } from '../../dialects/dialect.js';
 import { type ChunkedText, decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
+import { sourceError } from '../../source-error.js';
 import type { TableInfo } from '../../source-row.js';
 import { type ReadTable, TableLoader } from '../../table/table-loader.js';
 import { tableError } from '../../table-error.js';
@@ -86,6 +87,8 @@ export function csvTable(
   dialect: Dialect,
   schema?: Schema,
 ): TableInfo & { readonly rows: Generator<CsvRow> } {
+  if (dialect.fixedWidth)
+    sourceError('SOURCE_INVALID', file, '"fixedWidth" does not apply to CSV: use openSource');
   const { text } = source;
   // Without a schema, any text may be sensitive.
   const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(redactNotice);
@@ -134,7 +137,7 @@ function* rowsOf(
 }
 
 /** Yields all rows except the last `count`, which remain in `waiting`. The header is never held back. */
-function* withoutFooter(
+export function* withoutFooter(
   rows: Generator<CsvRow>,
   count: number,
   hasHeader: boolean,

@@ -1,0 +1,220 @@
+import { AMOUNT_SCALE, type BankStatement, type Booking, type Diagnostics } from './bank-statement.js';
+import { WHOLE_CURRENCY } from './mt940.js';
+import { balanceDateOf } from './mt940-dates.js';
+
+const REMEDY = 'ask the bank for a corrected file';
+
+/** A cursor over the fields of a BAI2 file, which follows continuation records. */
+class Records {
+  /** The number of records so far, including continuations. */
+  count = 0;
+  line = 0;
+  #rest: string | null = null;
+  #next = '';
+  #nextLine = 0;
+  readonly #lines: Iterator<RegExpMatchArray>;
+
+  constructor(
+    text: string,
+    readonly diagnostics: Diagnostics,
+  ) {
+    this.#lines = text.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g);
+    this.#advance();
+  }
+
+  #advance(): void {
+    this.#next = '';
+    while (this.#next === '') {
+      const { done, value } = this.#lines.next();
+      if (done) return;
+      this.#next = value[1]!.trimEnd();
+      this.#nextLine++;
+    }
+  }
+
+  /** Enters the next record if it has this code. */
+  take(code: string): boolean {
+    if (!this.#next.startsWith(`${code},`)) return false;
+    this.#rest = this.#next.slice(3).replace(/\/$/, '');
+    this.line = this.#nextLine;
+    this.count++;
+    this.#advance();
+    return true;
+  }
+
+  expect(code: string): void {
+    if (!this.take(code)) this.diagnostics.refuse(this.#nextLine, `record ${code} is expected: ${REMEDY}`);
+  }
+
+  expectEnd(): void {
+    if (this.#next) this.refuse('text follows the file trailer');
+  }
+
+  hasField(): boolean {
+    return this.#rest !== null || this.take('88');
+  }
+
+  field(): string {
+    if (!this.hasField()) return '';
+    const rest = this.#rest!;
+    const comma = rest.indexOf(',');
+    this.#rest = comma < 0 ? null : rest.slice(comma + 1);
+    return (comma < 0 ? rest : rest.slice(0, comma)).trim();
+  }
+
+  skip(count: number): void {
+    for (let i = 0; i < count && this.hasField(); i++) this.field();
+  }
+
+  /** Returns the remainder of the record and its continuations. */
+  text(): string {
+    const parts = [this.#rest];
+    while (this.take('88')) parts.push(this.#rest);
+    this.#rest = null;
+    return parts.filter(Boolean).join(' ');
+  }
+
+  number(): bigint | null {
+    const text = this.field();
+    if (text === '') return null;
+    return /^[+-]?\d{1,30}$/.test(text)
+      ? BigInt(text)
+      : this.refuse('an amount or count is not a whole number');
+  }
+
+  day(): bigint {
+    const text = this.field();
+    return (/^\d{6}$/.test(text) ? balanceDateOf(text) : null) ?? this.refuse('a date is not YYMMDD');
+  }
+
+  refuse(reason: string): never {
+    return this.diagnostics.refuse(this.line, `${reason}: ${REMEDY}`);
+  }
+}
+
+/**
+ * Parses a BAI2 file, and checks the control totals and counts of its accounts, its groups and itself.
+ * @throws `BankStatementError`
+ */
+export function parseBai2(text: string, diagnostics: Diagnostics): BankStatement[] {
+  const records = new Records(text, diagnostics);
+  const bankStatements: BankStatement[] = [];
+  records.expect('01');
+  records.text();
+  let total = 0n;
+  let groups = 0;
+  for (; records.take('02'); groups++) total += readGroup(records, bankStatements);
+  checkTrailer(records, '99', 1, { 'control total': total, 'number of groups': groups });
+  records.expectEnd();
+  return bankStatements;
+}
+
+function readGroup(records: Records, into: BankStatement[]): bigint {
+  const first = records.count;
+  records.skip(2);
+  if (records.field() !== '1')
+    records.refuse('the group is not an update, but may be a deletion, correction or test');
+  const day = records.day();
+  records.skip(1);
+  const currency = records.field() || 'USD';
+  records.text();
+  let total = 0n;
+  let accounts = 0;
+  for (; records.take('03'); accounts++) total += readAccount(records, day, currency, into);
+  checkTrailer(records, '98', first, { 'control total': total, 'number of accounts': accounts });
+  return total;
+}
+
+function readAccount(records: Records, day: bigint, groupCurrency: string, into: BankStatement[]): bigint {
+  const { count: first, line } = records;
+  const account = records.field();
+  const currency = records.field() || groupCurrency;
+  if (!/^[A-Z]{3}$/.test(currency)) records.refuse('the currency is not three capital letters');
+  const unit = 10n ** BigInt(AMOUNT_SCALE - decimalsOf(currency));
+  const opening = { line, currency, amount: null as bigint | null, isInterim: false };
+  const closing = { ...opening };
+  let total = 0n;
+  while (records.hasField()) {
+    const code = records.field();
+    const amount = records.number();
+    records.skip(1);
+    readFunds(records);
+    if (amount === null) continue;
+    total += amount;
+    if (code === '010') opening.amount = amount * unit;
+    if (code === '015') closing.amount = amount * unit;
+  }
+  const entries: Booking[] = [];
+  while (records.take('16')) {
+    const entry = readEntry(records, day);
+    total += entry.amount;
+    if (entry.code === '890') records.diagnostics.note(entry.line, 'a message of type 890 is left out');
+    else entries.push({ ...entry, amount: signOf(records, entry.code) * entry.amount * unit });
+  }
+  checkTrailer(records, '49', first, { 'control total': total });
+  into.push({ id: String(day), account, number: 0, page: 0, day, opening, closing, entries });
+  return total;
+}
+
+/** Reads a transaction, with its amount as it is written. */
+function readEntry(records: Records, booked: bigint): Booking {
+  const { line } = records;
+  const code = records.field();
+  const amount = records.number() ?? (code === '890' ? 0n : records.refuse('the amount is missing'));
+  if (amount < 0n) records.refuse('the amount of a transaction is negative');
+  return {
+    line,
+    booked,
+    code,
+    amount,
+    isReversal: code === '252' || code === '552',
+    valueDate: readFunds(records),
+    bankReference: records.field(),
+    ownerReference: records.field(),
+    texts: { information: records.text() },
+  };
+}
+
+function signOf(records: Records, code: string): bigint {
+  if (/^([1-3]\d|9[2-5])\d$/.test(code)) return 1n;
+  return /^([4-6]\d|9[6-9])\d$/.test(code)
+    ? -1n
+    : records.refuse('the type code is neither a credit nor a debit');
+}
+
+/** Returns the decimals of a currency under ISO 4217. */
+function decimalsOf(currency: string): number {
+  if (WHOLE_CURRENCY.test(currency) || currency === 'UYI') return 0;
+  if (/CLF|UYW/.test(currency)) return 4;
+  return /BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency) ? 3 : 2;
+}
+
+/** Reads a funds type with its fields, and returns the value date if it has one. */
+function readFunds(records: Records): bigint | null {
+  const type = records.field();
+  const day = type === 'V' ? records.day() : null;
+  if (type === 'V') records.skip(1);
+  else if (type === 'S') records.skip(3);
+  else if (type === 'D') records.skip(2 * Number(records.number()));
+  else if (!/^[012Z]?$/.test(type)) records.refuse('the funds type is unknown');
+  return day;
+}
+
+function checkTrailer(
+  records: Records,
+  code: string,
+  first: number,
+  figures: Record<string, bigint | number>,
+): void {
+  const check = (name: string, stated: bigint | null, found: bigint | number): void => {
+    if (stated !== BigInt(found))
+      records.diagnostics.refuse(
+        records.line,
+        `the ${name} in record ${code} differs from the content: ${REMEDY}`,
+        'SOURCE_BANK_STATEMENT_UNBALANCED',
+      );
+  };
+  records.expect(code);
+  for (const [name, found] of Object.entries(figures)) check(name, records.number(), found);
+  check('number of records', records.number(), records.count - first + 1);
+}

@@ -1,0 +1,139 @@
+import { isUtf8 } from 'node:buffer';
+import { type Node, type ParseError, parseTree } from 'jsonc-parser';
+import { nextTurn } from '../../system/time.js';
+import { MAX_CELLS } from '../dialects/csv-parser.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { BATCH_ROWS, inBatches, type Source } from '../source.js';
+import { sourceError } from '../source-error.js';
+import { type SourceBytes, textStart } from '../source-file.js';
+import type { SourceRow } from '../source-row.js';
+
+const CHUNK_BYTES = 2 ** 16;
+const MAX_OBJECT_BYTES = 2 ** 20;
+const MAX_DEPTH = 32;
+const MAX_NAME_LENGTH = 256;
+const REMEDY = 'export an array of objects, or one object on each line';
+
+/** The grammar between the objects: for each state, the state that each allowed character leads to. */
+const STATES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  start: { '[': 'array', '{': 'lines' },
+  lines: { '{': 'lines' },
+  array: { '{': 'element', ']': 'end' },
+  element: { ',': 'comma', ']': 'end' },
+  comma: { '{': 'element' },
+  end: {},
+};
+
+interface JsonObject {
+  readonly line: number;
+  readonly bytes: Buffer;
+}
+
+/**
+ * Streams a JSON array of objects, or JSON lines. Numbers keep the digits that are written. The file is read
+ * twice, because a column may first appear in the last object.
+ */
+export async function jsonSource(file: SourceBytes, dialect: Dialect | undefined): Promise<Source> {
+  const columns = new Set<string>();
+  let count = 0;
+  for (const object of objectsOf(file)) {
+    for (const name of membersOf(file, object).keys()) columns.add(name);
+    if (columns.size > MAX_CELLS)
+      refuse(file, object.line, `there are more than ${MAX_CELLS} columns: export fewer`);
+    if (++count % BATCH_ROWS === 0) await nextTurn();
+  }
+  const names = [...columns];
+  return {
+    name: file.name,
+    header: { line: 1, cells: names },
+    dialect,
+    notices: [],
+    batches: () => inBatches(rowsOf(file, names)),
+    close: async () => file.close(),
+  };
+}
+
+function* rowsOf(file: SourceBytes, names: readonly string[]): Generator<SourceRow> {
+  for (const object of objectsOf(file)) {
+    const members = membersOf(file, object);
+    const values = names.map((name) => members.get(name));
+    const cellErrors = new Map<number, string>();
+    for (const [column, value] of values.entries())
+      if (value?.children) cellErrors.set(column, `is a JSON ${value.type}: export a single value`);
+    yield {
+      line: object.line,
+      cells: values.map((node) => (node?.children ? node.type : String(node?.value ?? ''))),
+      typed: values.map((node) => node?.type === 'number'),
+      cellErrors,
+    };
+  }
+}
+
+/** Returns the members of an object by their dotted paths. The value of a number is its text. */
+function membersOf(file: SourceBytes, { line, bytes }: JsonObject): Map<string, Node> {
+  if (!isUtf8(bytes)) refuse(file, line, 'the object is not UTF-8: convert the file');
+  const text = bytes.toString();
+  const errors: ParseError[] = [];
+  const root = parseTree(text, errors, { disallowComments: true })!;
+  if (errors[0])
+    refuse(file, line, `the object is malformed at its character ${errors[0].offset + 1}: ${REMEDY}`);
+  const members = new Map<string, Node>();
+  const collect = (object: Node, prefix: string): void => {
+    for (const property of object.children!) {
+      const [key, node] = property.children as [Node, Node];
+      const name = prefix + key.value;
+      if (name.length > MAX_NAME_LENGTH) refuse(file, line, 'the name of a member is too long: shorten it');
+      if (members.has(name)) refuse(file, line, 'the object has a member twice: remove one');
+      const value = node.type === 'number' ? text.slice(node.offset, node.offset + node.length) : node.value;
+      members.set(name, { ...node, value });
+      if (node.type === 'object') collect(node, `${name}.`);
+    }
+  };
+  collect(root, '');
+  return members;
+}
+
+/** Finds the objects, and bounds their size and depth before they are parsed. */
+function* objectsOf(file: SourceBytes): Generator<JsonObject> {
+  const closers: string[] = [];
+  let state = 'start';
+  let line = 1;
+  let start = { line, offset: 0 };
+  let isQuoted = false;
+  let isEscaped = false;
+  for (let offset = textStart(file); offset < file.size; offset += CHUNK_BYTES) {
+    const chunk = file.read(offset, Math.min(file.size, offset + CHUNK_BYTES));
+    for (let at = 0; at < chunk.length; at++) {
+      const char = String.fromCharCode(chunk[at]!);
+      if (char === '\n') line++;
+      if (closers.length === 0) {
+        if (' \t\r\n'.includes(char)) continue;
+        state =
+          STATES[state]![char] ?? refuse(file, line, `byte ${offset + at + 1} is unexpected: ${REMEDY}`);
+        start = { line, offset: offset + at };
+        if (char !== '{') continue;
+      }
+      if (offset + at - start.offset >= MAX_OBJECT_BYTES || closers.length > MAX_DEPTH)
+        refuse(file, start.line, `the object exceeds 1 MiB or ${MAX_DEPTH} levels: ${REMEDY}`);
+      if (isQuoted ? char < ' ' : char === '/')
+        refuse(file, start.line, `the object is malformed: ${REMEDY}`);
+      if (isEscaped) isEscaped = false;
+      else if (char === '"') isQuoted = !isQuoted;
+      else if (isQuoted) isEscaped = char === '\\';
+      else if (char === '{' || char === '[') closers.push(char === '{' ? '}' : ']');
+      else if (char === closers.at(-1)) closers.pop();
+      if (closers.length > 0) continue;
+      const bytes =
+        start.offset < offset
+          ? file.read(start.offset, offset + at + 1)
+          : chunk.subarray(start.offset - offset, at + 1);
+      yield { line: start.line, bytes };
+    }
+  }
+  if (closers.length > 0 || (state !== 'lines' && state !== 'end'))
+    refuse(file, start.line, 'the file is cut short: fetch it again');
+}
+
+function refuse(file: SourceBytes, line: number, reason: string): never {
+  return sourceError('SOURCE_UNREADABLE', file.name, `line ${line}: ${reason}`);
+}

@@ -1,0 +1,111 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import { zipSync } from 'fflate';
+import { afterAll, expect, test } from 'vitest';
+import { defineSchema } from '../../../src/index.js';
+import { defineDialect, openSource, readSource } from '../../../src/sources/index.js';
+import { inferSchema } from '../../../src/sources/inference/infer.js';
+import { readSample } from '../../../src/sources/inference/read-sample.js';
+import { stemOf } from '../../../src/sources/locate.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'formats-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+const schema = defineSchema({
+  name: 'entries',
+  version: 1,
+  absence: 'vote',
+  key: ['reference'],
+  fields: { reference: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } },
+});
+
+async function read(name: string, content: string | Uint8Array, dialect = {}) {
+  writeFileSync(join(folder, name), content);
+  const source = await openSource(join(folder, name), { dialect: defineDialect(dialect) });
+  return (await readSource(schema, source)).dataset.toObjects().map(({ amount }) => amount);
+}
+
+const abs = (n: bigint) => (n < 0n ? -n : n);
+const decimal = (n: bigint) =>
+  `${n < 0n ? '-' : ''}${abs(n) / 100n}.${String(abs(n) % 100n).padStart(2, '0')}`;
+const positions = { type: [1, 1], reference: [2, 6], amount: [7, 24] };
+const fixed = (more = {}) => ({
+  impliedDecimals: { amount: 2 },
+  fixedWidth: { positions, signed: ['amount'], types: { column: 'type', read: ['6'], skip: ['1'] }, ...more },
+});
+
+function bai2(cents: bigint[]): string {
+  const funds = ['', '0', 'V,250102,', 'S,1,2,3', 'D,2,0,5,1,6'];
+  const entries = cents.map(
+    (n, i) => `16,${n < 0n ? 495 : 195},${abs(n)},${funds[i % 5]}/\n88,${i},,a, b/c\n`,
+  );
+  const total = cents.reduce((sum, n) => sum + abs(n), 7n);
+  const count = 2 * cents.length;
+  const trailers = `49,${total},${count + 2}/\n98,${total},1,${count + 4}/\n99,${total},1,${count + 6}/\n`;
+  return `01,A,B,250101,0000,1,,,2/\n02,B,A,1,250101,,USD,2/\n03,1,,010,7,,/\n${entries.join('')}${trailers}`;
+}
+
+async function expectRoundTrips(cents: bigint[]) {
+  const amounts = cents.map(decimal);
+  const objects = amounts.map((amount, i) => `{"reference":${i},"x":["}\\"é"],"amount":${amount}}`);
+  const csv = Buffer.from(`reference,amount\n${amounts.map((amount, i) => `${i},${amount}\n`).join('')}`);
+  const digits = cents.map((n, i) => `6${String(i).padStart(5, '0')}${String(abs(n)).padStart(18, '0')}`);
+  const lines = digits.map((text, i) =>
+    text.replace(/.$/, (last) => (cents[i]! < 0n ? '}JKLMNOPQR' : '{ABCDEFGHI')[Number(last)]!),
+  );
+  const zoned = digits.flatMap((text, i) =>
+    [...text].map((digit, at) => Number(digit) + (at === 23 && cents[i]! < 0n ? 0xd0 : 0xf0)),
+  );
+  expect(await read('a.json', `[${objects.join()}]`)).toEqual(amounts);
+  expect(await read('a.jsonl', objects.join('\n'))).toEqual(amounts);
+  expect(await read('a.csv.gz', gzipSync(csv))).toEqual(amounts);
+  expect(await read('a.csv.zip', zipSync({ 'a.csv': csv }))).toEqual(amounts);
+  expect(await read('a.bai', bai2(cents))).toEqual(amounts);
+  expect(await read('a.dat', ['1', ...lines].join('\r\n'), fixed())).toEqual(amounts);
+  expect(await read('a.dat', Buffer.from(zoned), fixed({ ebcdic: '273', recordLength: 24 }))).toEqual(
+    amounts,
+  );
+}
+
+test('random amounts are read back exactly from every format', async () => {
+  const cents = fc.bigInt(-(10n ** 17n), 10n ** 17n);
+  await fc.assert(fc.asyncProperty(fc.array(cents, { minLength: 1 }), expectRoundTrips), {
+    seed: 1,
+    numRuns: 20,
+  });
+  await expectRoundTrips(fc.sample(cents, { seed: 1, numRuns: 6000 }));
+});
+
+test.each(['49,', '49,12,', '98,', '98,12,', '98,12,1,', '99,', '99,12,', '99,12,1,'])(
+  'BAI2 checks the figure after %s',
+  async (start) => {
+    await expect(read('a.bai', bai2([5n]).replace(`\n${start}`, `\n${start}1`))).rejects.toThrow(
+      /differs from/,
+    );
+  },
+);
+
+test.each([
+  ['a.json', '[{"a":1}', /line 1: .*cut short/, {}],
+  ['a.json', '{}\n{"a":1,"a":2}', /line 2: .*twice/, {}],
+  ['a.json', '{}', /fixedWidth/, fixed()],
+  ['a.dat', '1\n7\n', /record 2: .*unknown/, fixed()],
+  ['a.dat', '60000112\n', /ends before byte 24/, fixed()],
+  ['a.dat', '6'.repeat(48), /goes on after byte 24/, fixed()],
+  ['a.csv.gz', gzipSync(Buffer.alloc(2 ** 21)), /unpacks to more/, {}],
+])('a faulty %s is refused (%#)', async (name, content, message, dialect) => {
+  await expect(read(name, content, dialect)).rejects.toThrow(message);
+});
+
+test('inference follows the positions and implied decimals of a dialect', async () => {
+  writeFileSync(join(folder, 'east.txt'), `6${'12J'.padStart(23, '0')}\n`);
+  writeFileSync(join(folder, 'east.dialect.json'), JSON.stringify(fixed()));
+  const { fields } = inferSchema('entries', [await readSample('east', join(folder, 'east.txt'), 10)]);
+  expect(fields.amount).toMatchObject({ type: 'decimal', scale: 2 });
+});
+
+test('a packed table is named after its bank', () => {
+  expect(stemOf('north.csv.gz')).toBe('north');
+});
