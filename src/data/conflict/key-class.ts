@@ -1,5 +1,6 @@
 import { majorityBound } from '../resolve/majority.js';
-import type { AbsencePolicy } from '../schema/schema.js';
+import { trustedBanks } from '../schema/field.js';
+import type { AbsencePolicy, Schema } from '../schema/schema.js';
 
 /** The parameters that determine the class of a key. */
 export interface ClassRule {
@@ -14,11 +15,32 @@ export interface ClassRule {
    * disputed and is decided field by field.
    */
   readonly abstains?: boolean;
+  /**
+   * Lists of inputs, from {@link authoritiesOf}. A version settles a key only if the first holder in each list has it,
+   * because the schema's rules run only on disputed keys.
+   */
+  readonly authorities?: readonly (readonly number[])[];
+}
+
+/**
+ * Returns the inputs that each field trusts, in order of precedence. If a field's empty value abstains, any of them
+ * may be the first with a value, so each gets a list of its own.
+ * @param inputs the names of the inputs
+ */
+export function authoritiesOf({ fields }: Schema, inputs: readonly string[]): number[][] {
+  return fields.flatMap((field) => {
+    const trusted = trustedBanks(field)
+      .map((bank) => inputs.indexOf(bank))
+      .filter((input) => input >= 0);
+    if (trusted.length === 0) return [];
+    return field.empty === 'abstain' ? trusted.map((input) => [input]) : [trusted];
+  });
 }
 
 /**
  * The class of a key on which the inputs differ.
- * - `settled`: more than half of the honest voters have the same version, whichever banks are Byzantine.
+ * - `settled`: more than half of the honest voters have the same version, whichever banks are Byzantine, and no
+ * field's authority holds another.
  * - `unvouched`: at most f banks hold the key, so possibly no honest bank does.
  * - `disputed`: any other key.
  */
@@ -80,6 +102,15 @@ function existence(held: number, inputs: number, { faults, absence }: ClassRule)
   return inputs - held >= bound ? false : null;
 }
 
+/** Returns whether an authority holds another record than `winner`. Existence is a vote, also for an authority. */
+function outvotesAuthority(column: readonly number[], winner: number, { authorities }: ClassRule): boolean {
+  if (winner === 0 || !authorities) return false;
+  return authorities.some((trusted) => {
+    const first = trusted.find((input) => column[input] !== 0);
+    return first !== undefined && column[first] !== winner;
+  });
+}
+
 /**
  * Classifies a key from its column.
  * @param column the version that each input holds, or 0 for absence
@@ -101,7 +132,7 @@ export function classify(column: readonly number[], rule: ClassRule): KeyClassif
       support = counts[version]!;
     }
   const isPartial = rule.abstains === true && winner > 0 && held - support > rule.faults;
-  if (support >= settledBound(holders, rule.faults) && !isPartial)
+  if (support >= settledBound(holders, rule.faults) && !isPartial && !outvotesAuthority(column, winner, rule))
     return { class: 'settled', winner, voterCount: holders, holderCount: held, support, exists };
   const unsettled = held <= rule.faults ? 'unvouched' : 'disputed';
   return { class: unsettled, winner: null, voterCount: holders, holderCount: held, support, exists };

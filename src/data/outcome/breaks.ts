@@ -4,7 +4,7 @@ import { existenceBound, settledBound } from '../conflict/key-class.js';
 import type { Entry } from '../records/dataset.js';
 import { listedNames } from '../resolve/bank-names.js';
 import { agree } from '../resolve/field-claims.js';
-import { isAbstention, mayAbstain } from '../schema/field.js';
+import { isAbstention, mayAbstain, trustedBanks } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';
 import type { ReconcileRequest } from './request.js';
@@ -165,7 +165,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
       ...common,
       about: 'existence',
       state: 'unvouched',
-      reason: `held by ${classification.holderCount} of ${banks.length} banks; ${faults + 1} must hold it to be sure that an honest one does`,
+      reason: `held by ${classification.holderCount} of ${banks.length} banks; ${faults + 1} must hold it to be sure that an honest one does${outvotedAuthorities(request, common.holders)}`,
     };
   if (classification.exists === null)
     return {
@@ -174,7 +174,8 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
       reason: `${classification.holderCount} of ${banks.length} hold it, ${banks.length - classification.holderCount} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
     };
   const bound = settledBound(classification.voterCount, faults);
-  return { ...whole, reason: `${votes}, ${bound} settle it; its versions were not opened` };
+  const needed = classification.support < bound ? `, ${bound} settle it` : '';
+  return { ...whole, reason: `${votes}${needed}; its versions were not opened` };
 }
 
 /** Returns the break for a key that was agreed not to exist. Its holders are the dissenters. */
@@ -186,10 +187,17 @@ function absentBreak(request: ReconcileRequest, row: ConflictRow): Break {
     ...common,
     about: 'existence',
     state: 'divergent',
-    reason: `${absent} of ${request.banks.length} do not hold it; ${namesWithVerb(common.holders, 'holds', 'hold')} it`,
+    reason: `${absent} of ${request.banks.length} do not hold it; ${namesWithVerb(common.holders, 'holds', 'hold')} it${outvotedAuthorities(request, common.holders)}`,
     dissenters: common.holders,
     sides: sidesOf(request, row, (version) => (version === 0 ? 'agreed' : 'other')),
   };
+}
+
+/** Returns a clause that names the authorities among the banks that have lost the vote on a key's existence. */
+function outvotedAuthorities({ schema }: ReconcileRequest, losers: readonly string[]): string {
+  const trusted = losers.filter((bank) => schema.fields.some((field) => trustedBanks(field).includes(bank)));
+  if (trusted.length === 0) return '';
+  return `; ${namesWithVerb(trusted, 'is an authority', 'are authorities')}, but existence is a vote`;
 }
 
 /** Lists bank names followed by the matching form of a verb, such as `a, b differ`. */
@@ -351,7 +359,7 @@ class RowComparison {
       field: null,
       about: 'existence',
       state: 'divergent',
-      reason: `${row.classification.holderCount} of ${request.banks.length} hold it; ${namesWithVerb(lacking, 'lacks', 'lack')} it`,
+      reason: `${row.classification.holderCount} of ${request.banks.length} hold it; ${namesWithVerb(lacking, 'lacks', 'lack')} it${outvotedAuthorities(request, lacking)}`,
       dissenters: lacking,
       sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'agreed')),
     });

@@ -198,6 +198,10 @@ export const MAX_ENUM_VALUES = 256;
 /** The maximum number of banks in an `authority` rule. */
 export const MAX_AUTHORITIES = 256;
 
+/** Returns the banks that a field's `authority` rule names, or none if it has another rule. */
+export const trustedBanks = ({ resolve }: Pick<Field, 'resolve'>): readonly string[] =>
+  typeof resolve === 'object' && 'authority' in resolve ? resolve.authority : [];
+
 /** Returns whether a value is an abstention: a null in a field that is declared with `empty: 'abstain'`. */
 export const isAbstention = ({ empty }: Pick<Field, 'empty'>, value: unknown): boolean =>
   value === null && empty === 'abstain';

@@ -18,7 +18,7 @@ import {
 import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { TableRule } from '../../data/conflict/conflict.js';
-import type { ClassRule } from '../../data/conflict/key-class.js';
+import { authoritiesOf, type ClassRule } from '../../data/conflict/key-class.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import {
@@ -298,10 +298,11 @@ export function tableRule(
     rateLimit: manifest.disclosureRateLimit,
     penalties: inputs.map((bank) => disclosurePenalties[bank]!),
   };
-  return { ...classRule(manifest), disclosure };
+  const names = inputs.map((bank) => manifest.banks[bank]!.id);
+  return { ...classRule(manifest), authorities: authoritiesOf(manifest.schema, names), disclosure };
 }
 
-/** Returns the rule that classifies the keys of this consortium's conflict tables. */
+/** Returns the part of {@link tableRule} that is the same for all drafts. It suffices to encode a table, but not to decode one. */
 export function classRule(manifest: Manifest): ClassRule {
   const { faults, schema } = manifest;
   return { faults, absence: schema.absence, abstains: mayAbstain(schema) };

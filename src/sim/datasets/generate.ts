@@ -60,6 +60,8 @@ export interface GenerateOptions {
   readonly faults?: number;
   /** The meaning of a missing record. The default is `vote`. */
   readonly absence?: Schema['absence'];
+  /** The banks that the schema trusts for the beneficiary. By default the majority decides it. */
+  readonly authority?: readonly string[] | undefined;
   /** The source of all random choices. */
   readonly random: Random;
   /** The indices of the honest banks. There must be at least one if any errors are requested. */
@@ -94,7 +96,7 @@ export type PaymentsSchema = ReturnType<typeof paymentsWith>;
 const ABSTAINING: Schema = paymentsWith('abstain');
 
 /** Defines the schema of the generated payments, with a policy for records that a bank lacks. */
-function paymentsWith(absence: Schema['absence']) {
+function paymentsWith(absence: Schema['absence'], authority?: readonly string[]) {
   return defineSchema({
     name: 'interbank-payments',
     version: 1,
@@ -102,7 +104,7 @@ function paymentsWith(absence: Schema['absence']) {
     key: ['payment'],
     fields: {
       payment: { type: 'integer' },
-      beneficiary: { type: 'string', maxLength: 70 },
+      beneficiary: { type: 'string', maxLength: 70, resolve: authority ? { authority } : 'majority' },
       account: { type: 'string', maxLength: 34 },
       amount: { type: 'decimal', scale: 2, resolve: 'median', tolerance: `0.0${MAX_NOISE}` },
       currency: { type: 'enum', values: CURRENCIES },
@@ -136,7 +138,7 @@ export interface GenerateEpochsOptions extends GenerateOptions {
    * new records.
    */
   readonly change?: number;
-  /** Supplies the true table of the first epoch. All calls that share a cache must have the same seed and `absence`. */
+  /** Supplies the true table of the first epoch. All calls that share a cache must have the same seed and schema. */
   readonly truths?: TruthCache | undefined;
 }
 
@@ -186,7 +188,8 @@ export class TruthCache {
 
 function drawTruth(options: GenerateOptions): Truth {
   const rows = payments(options.records, options.random.fork('payments'));
-  const schema = options.absence === 'abstain' ? ABSTAINING : PAYMENTS;
+  const usual = options.absence === 'abstain' ? ABSTAINING : PAYMENTS;
+  const schema = options.authority ? paymentsWith(usual.absence, options.authority) : usual;
   return { rows, truth: Dataset.fromRecords(schema, rows) };
 }
 

@@ -51,7 +51,7 @@ export function checkBreaks(
     const key = keyOfRow.get(id) ?? '';
     const breaks = byRow.get(id) ?? [];
     byRow.delete(id);
-    const standing = classifyColumn(row.column, facts);
+    const standing = classifyColumn(row.column, facts, request.banks);
     const subject = { facts, request, row, standing, truth: keys.get(key), values: decided.get(key), breaks };
     const found = unreportedDifferences(subject);
     for (const each of breaks) found.push(...falsehoods(subject, each));

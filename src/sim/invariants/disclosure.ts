@@ -77,11 +77,11 @@ export class DisclosureChecker {
       for (const key of keys)
         if (!this.#mayOpen(bank, key, epoch, truth))
           this.#leak(bank, 'opened a record that it was not required to open');
-    for (const [bank, { versions }] of epoch.requests)
+    for (const [bank, { versions, banks }] of epoch.requests)
       for (const [row, entries] of versions) {
         const { class: keyClass, winner } = row.classification;
         if (!entries.some((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner))) continue;
-        if (!isOpenable(classifyColumn(row.column, this.facts)) || truth.closed.has(toHex(row.id)))
+        if (!isOpenable(classifyColumn(row.column, this.facts, banks)) || truth.closed.has(toHex(row.id)))
           this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays closed`);
       }
   }

@@ -98,6 +98,7 @@ export class GroundTruth {
     if (table?.rows.some((row) => revealsClosedVersion(row, this.disclosing.get(toHex(row.id)))))
       wrong.push('the table shows versions that stay closed');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
+    const names = inputs.map((bank) => facts.ids[bank]!);
     const isTrusted = inputs.map((bank) => honest.includes(bank));
     const keys = new Map<string, TrueKey>();
     const counted = inputs.map((bank, place) => (!table || isTrusted[place] ? datasets[bank]! : null));
@@ -112,7 +113,7 @@ export class GroundTruth {
       const claimed = table
         ? held.map((own, place) => (isTrusted[place] ? own : claimOf(row, held, isTrusted, place)))
         : held;
-      const standing = classifyKey(claimed, facts);
+      const standing = classifyKey(claimed, facts, names);
       const isHeldByReporter = () => [...requests.keys()].some((bank) => claimed[inputs.indexOf(bank)]);
       if (table && !row && standing.class !== 'unanimous' && isHeldByReporter())
         wrong.push(`the table conceals ${nameKey(key)}`);
@@ -157,10 +158,11 @@ export class GroundTruth {
   }
 }
 
-/** Classifies a key from what each input holds under it. */
+/** Classifies a key from what each input, with these names, holds under it. */
 function classifyKey(
   held: readonly (string | null)[],
   { faults, schema }: Pick<CheckerFacts, 'faults' | 'schema'>,
+  names: readonly string[],
 ): ExpectedClassification {
   const { absence, fields } = schema;
   if (held[0] && held.every((version) => version === held[0]))
@@ -171,11 +173,17 @@ function classifyKey(
   const holders = held.length - (support.get(null) ?? 0);
   const exists = existenceOf(held.length, holders, faults, absence);
   const votes = absence === 'vote' ? held.length : holders;
+  const authoritative = fields.flatMap(({ resolve, empty }) => {
+    if (typeof resolve === 'string' || !('authority' in resolve)) return [];
+    const versions = resolve.authority.flatMap((name) => held[names.indexOf(name)] ?? []);
+    return empty === 'abstain' ? versions : versions.slice(0, 1);
+  });
   for (const [winner, count] of support)
     if (
       (winner !== null || absence === 'vote') &&
       2 * count > votes + faults &&
       count > faults &&
+      (winner === null || authoritative.every((version) => version === winner)) &&
       // If empty fields abstain, more than f other holders can still fill in a field, so the key is not
       // settled.
       (winner === null || !abstains || holders - count <= faults)
@@ -188,10 +196,12 @@ function classifyKey(
 export function classifyColumn(
   column: readonly number[],
   facts: Pick<CheckerFacts, 'faults' | 'schema'>,
+  names: readonly string[],
 ): ExpectedClassification {
   return classifyKey(
     column.map((version) => (version === 0 ? null : `${version}`)),
     facts,
+    names,
   );
 }
 
@@ -229,11 +239,12 @@ function disclosingIn(
   const { faults } = facts;
   const disclosing = new Map<string, readonly number[]>();
   const closed = new Set<string>();
+  const names = inputs.map((bank) => facts.ids[bank]!);
   const allowance = inputs.map((bank) => facts.rateLimit - (penalties[bank] ?? 0));
   const ordered = rows.map((row) => ({ row, id: toHex(row.id) })).sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { row, id } of ordered) {
     const held = row.column.map((version) => (version === 0 ? null : `${version}`));
-    const standing = classifyKey(held, facts);
+    const standing = classifyKey(held, facts, names);
     const narrow = standing.class === 'settled' && standing.winner !== null && standing.support <= 2 * faults;
     if (!isOpenable(standing) && !narrow) continue;
     const relevant = [...held.keys()].filter((place) =>

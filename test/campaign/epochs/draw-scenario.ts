@@ -8,6 +8,7 @@ import type { Trigger } from '../../sim/adversaries/combine.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
+import { idsOf } from './inputs.js';
 import { withPrivateProfile } from './private-profile.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
@@ -82,13 +83,20 @@ export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Sc
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {
-  const drawn = drawWithoutRuns(seed);
+  const drawn = withAuthority(drawWithoutRuns(seed));
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn;
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
+}
+
+/** Makes a quarter of the schemas trust one or two banks. */
+function withAuthority(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('authority');
+  if (!random.chance(0.25)) return scenario;
+  return { ...scenario, authority: random.shuffle(idsOf(scenario.banks)).slice(0, 1 + random.int(2)) };
 }
 
 /** Draws the scenario of a seed as it is before a history and runs are added. */

@@ -56,10 +56,10 @@ function countDifferingKeys(datasets: readonly Dataset[]): number {
 
 /** Generates the datasets of an epoch. */
 export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
-  const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote' } = scenario;
+  const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote', authority } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
-  const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
+  const options = { banks, faults, records, divergence, disputed, noise, absence, authority, random, honest };
   const { history, oprf } = scenario;
   const untilNow = (change: number) =>
     generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change });

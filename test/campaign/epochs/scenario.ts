@@ -62,6 +62,8 @@ export interface Scenario {
   readonly sharesStatistics?: boolean;
   /** The schema's absence rule; `vote` by default. */
   readonly absence?: Schema['absence'];
+  /** The names of the banks, honest or not, that the schema trusts for one field. */
+  readonly authority?: readonly string[];
   /** Honest banks that stay down for whole epochs. */
   readonly outages?: readonly Outage[];
   /** The number of sealed epochs that hosts keep for history sync, at least 2; all by default. */

@@ -52,6 +52,19 @@ function counterexamples(
   return found;
 }
 
+it('an authority disputes exactly the settled records that it holds otherwise, and never decides existence', () => {
+  const broken = counterexamples((column, rule) => {
+    const last = column.length - 1;
+    const byVote = classify(column, rule);
+    const trusted = classify(column, { ...rule, authorities: [[last, 0]] });
+    const version = column[last] || column[0];
+    const expected = byVote.winner && version && version !== byVote.winner ? 'disputed' : byVote.class;
+    const staysShut = expected !== byVote.class && trusted.exists !== true;
+    return trusted.class !== expected || trusted.exists !== byVote.exists || staysShut;
+  });
+  expect(broken).toEqual([]);
+});
+
 describe('a settled key', () => {
   it('has most of the honest holders behind its winner, whichever banks are Byzantine', () => {
     expect(

@@ -22,6 +22,45 @@ export const drafts = [
     alarm: /^result:/,
   },
   {
+    name: 'authority-outvoted',
+    fault: 'settles a key against the record of an authority',
+    guarantee: 'result: stale copies outvote the trusted bank',
+    edits: [
+      {
+        file: 'data/conflict/key-class.ts',
+        find: ' && !outvotesAuthority(column, winner, rule)',
+        replace: '',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { authority: ['bank-2', 'bank-1'], divergence: 0.8 },
+    alarm: /^(result|confidentiality):/,
+  },
+  {
+    name: 'later-authority-disputes',
+    fault: 'lets an authority dispute a key on which an earlier one agrees with the majority',
+    guarantee: 'confidentiality: losing versions are opened without need',
+    edits: [{ file: 'data/conflict/key-class.ts', find: 'trusted.find(', replace: 'trusted.findLast(' }],
+    campaign: 'epochs',
+    settings: { authority: ['bank-2', 'bank-1'], divergence: 0.8 },
+    alarm: /^(result|confidentiality):/,
+  },
+  {
+    name: 'authority-by-bank-index',
+    fault: 'looks an authority up among all banks, and not among the inputs',
+    guarantee: 'result: another bank is trusted while one is absent',
+    edits: [
+      {
+        file: 'protocol/draft/draft.ts',
+        find: 'inputs.map((bank) => manifest.banks[bank]!.id)',
+        replace: 'inputs.map((_, i) => manifest.banks[i]!.id)',
+      },
+    ],
+    campaign: 'epochs',
+    settings: { authority: ['bank-2', 'bank-1'], divergence: 0.8, banks: 7, strategies: ['silent'] },
+    alarm: /^(result|confidentiality):/,
+  },
+  {
     name: 'column-unchecked',
     fault: 'attests a conflict table without checking its own column',
     guarantee: "result: the conflict table misstates an honest bank's records",

@@ -4,6 +4,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
+import { authoritiesOf } from '../../../src/data/conflict/key-class.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
@@ -57,7 +58,7 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
       entry.keyDigest.subarray(0, 8),
       held(entry).map((own) => own?.digest.subarray(0, 16) ?? null),
     ]),
-    { faults, absence: schema.absence, disclosure: { rateLimit } },
+    { faults, absence: schema.absence, authorities: authoritiesOf(schema, ids), disclosure: { rateLimit } },
   );
   const plan = planDisclosures(table, { faults, rateLimit });
   const versions = new Map<(typeof table.rows)[number], (Entry | null)[]>();
