@@ -79,6 +79,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile-sensitive.test.ts',
   'test/cli/commands/reconcile-bank-statements.test.ts',
   'test/cli/commands/reconcile-repeats.test.ts',
+  'test/cli/commands/reconcile-silent-faults.test.ts',
   'test/cli/width.test.ts',
   'test/crypto/arguments.test.ts',
   'test/crypto/bls/batch.test.ts',

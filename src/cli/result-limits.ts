@@ -4,7 +4,7 @@ import { counted, grouped } from '../report/text/numbers.js';
 import type { ShareLimit } from './options.js';
 
 /** The choices of `--fail-on`. The first three are states of breaks. */
-export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;
+export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty', 'not-compared'] as const;
 /** One of {@link FAILURES}. */
 export type Failure = (typeof FAILURES)[number];
 
@@ -18,7 +18,7 @@ export interface Limits {
 /** Returns a sentence for each limit that a result exceeds. */
 export function exceededLimits(
   { maxBreaks, failOn = [] }: Limits,
-  report: Pick<Report, 'keys'>,
+  report: Pick<Report, 'keys'> & Partial<Pick<Report, 'tooDifferent'>>,
   differences: Differences,
   skippedRows: number,
 ): string[] {
@@ -34,6 +34,14 @@ export function exceededLimits(
     divergent: countedOrNull(differences.divergent, 'divergent key'),
     skipped: countedOrNull(skippedRows, 'row left out', 'rows left out'),
     empty: differences.rows === 0 ? 'the table is empty' : null,
+    'not-compared':
+      countedOrNull(differences.notCompared.length, 'group', 'groups of banks share few keys') ??
+      countedOrNull(
+        differences.similarKeys[0]?.keys ?? 0,
+        'key is written differently',
+        'keys are written differently',
+      ) ??
+      countedOrNull(report.tooDifferent?.length ?? 0, 'bank differs too much', 'banks differ too much'),
   };
   for (const failure of FAILURES) {
     const count = counts[failure];

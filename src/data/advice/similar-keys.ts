@@ -26,6 +26,8 @@ export interface HeldKeys {
 const FOLDS = {
   spacing: (text: string) => text.replace(/\s+/g, ''),
   case: (text: string) => text.toUpperCase(),
+  // ISO 9362: a BIC without a branch code means the same as one with XXX.
+  branch: (text: string) => text.replace(/^([a-z\d]{4}[a-z]{2}[a-z\d]{2})xxx$/i, '$1'),
   // Zeros after a decimal mark are significant.
   padding: (text: string) => text.replace(/^0+(?=[\d\p{L}])|(?<![\d.,])0+(?=\d)/gu, ''),
 };
@@ -48,7 +50,7 @@ export interface SimilarKeys {
 }
 
 /**
- * Finds keys that differ only by leading zeros, case or white space, and returns a total for each key field
+ * Finds keys that differ only by leading zeros, case, white space or a BIC's XXX, and returns a total for each key field
  * concerned. Two spellings count only if no bank holds both, so keys that all banks hold need not be given.
  * A match does not prove that the records are the same.
  *
@@ -176,6 +178,7 @@ class FieldTotal {
   }
 
   #steps(): NormaliseStep[] | null {
+    if (this.#variations.has('branch')) return null;
     const steps: NormaliseStep[] = [];
     if (this.#variations.has('spacing')) steps.push(...(this.#hasInnerSpaces ? REMOVE_SPACES : TRIM));
     if (this.#variations.has('case')) steps.push('upper');

@@ -14,7 +14,7 @@ import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import { reconciledCsv, TABLE_FILE } from '../../report/files/table-csv.js';
+import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
@@ -109,11 +109,12 @@ export class ResultStore {
     const { bank } = this.setup.config;
     const { manifest, seal } = this.#readComplete(epoch);
     this.#withResult(epoch, manifest, () => {});
-    return this.#stream(epoch, manifest, (stored, { result }) =>
-      name === TABLE_FILE
-        ? reconciledCsv(manifest.schema, storedRows(stored.get(result)))
-        : outcomeFiles({ manifest, bank, seal, outcome: stored.outcome(result) }).get(name)!,
-    );
+    return this.#stream(epoch, manifest, (stored, { result }) => {
+      if (name !== TABLE_FILE)
+        return outcomeFiles({ manifest, bank, seal, outcome: stored.outcome(result) }).get(name)!;
+      const table = stored.get(result);
+      return reconciledCsv(manifest.schema, storedRows(table), tableStyleOf(table.list));
+    });
   }
 
   /**

@@ -13,7 +13,7 @@ import { StateFile, withStateFile } from '../../host/storage/state-file.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import { CHANGES_FILE, changesCsv } from '../../report/files/table-csv.js';
+import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table-csv.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
@@ -251,7 +251,7 @@ export class ResultWriter {
       const keepsDraft = changedIn === epoch || isDraftNeeded(this.config, epoch);
       const files = new Map<string, FileContent>(keepsDraft ? draftFiles() : []);
       const changes = storedChanges(earlierRows, added.result);
-      files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, { isNeutral: false }));
+      files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, tableStyleOf(added.result.list)));
       files.set(OBSERVATIONS_FILE, jsonText({ version: 1, changedIn }));
       files.set(
         LIST_FILE,

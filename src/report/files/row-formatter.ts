@@ -15,6 +15,12 @@ import type { CellStyle } from './result-texts.js';
 /** A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an undecided one. */
 export type TableRow = { readonly bytes: Uint8Array } | { readonly values: readonly (Value | undefined)[] };
 
+/** The form of a table's lines. */
+export interface TableStyle extends CellStyle {
+  /** Whether a last cell lists the row's unresolved fields. */
+  readonly marksUnresolved?: boolean;
+}
+
 const code = (character: string): number => character.charCodeAt(0);
 const COMMA = code(',');
 const HYPHEN = code('-');
@@ -48,10 +54,12 @@ export class RowFormatter {
   /** The offsets of each value in those bytes. Both are equal if it is absent or undecided. */
   readonly #starts: Int32Array;
   readonly #ends: Int32Array;
+  /** The names of the current row's unresolved fields, separated by semicolons. */
+  unresolved = '';
 
   constructor(
     private readonly schema: Schema,
-    private readonly style: CellStyle,
+    private readonly style: TableStyle,
   ) {
     this.#codecs = schema.fields.map(cellCodec);
     const enums = schema.fields.map((field) => (field.type === 'enum' ? field.values : []));
@@ -70,6 +78,9 @@ export class RowFormatter {
     const isWhole = 'bytes' in row;
     const bytes = isWhole ? row.bytes : encode(partialRecordCodec(this.schema), row.values);
     this.#bytes = bytes;
+    this.unresolved = isWhole
+      ? ''
+      : fields.flatMap(({ name }, f) => (row.values[f] === undefined ? name : [])).join(';');
     for (let f = 0, at = 0; f < fields.length; f++) {
       const field = fields[f]!;
       const isDecided = isWhole || bytes[at++] === 1;
@@ -108,6 +119,8 @@ export class RowFormatter {
       if (f > 0) put(line, COMMA);
       if (this.#starts[f] !== this.#ends[f] && !this.#putUsualCell(f)) this.#putAnyCell(f);
     }
+    if (this.style.marksUnresolved) put(line, COMMA);
+    if (this.style.marksUnresolved && this.unresolved) putBytes(line, utf8(this.#textCell(this.unresolved)));
     put(line, code('\n'));
     return line.drain();
   }

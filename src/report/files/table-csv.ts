@@ -1,11 +1,12 @@
 // The texts of reconciled.csv and changes.csv. Both are streamed in key order with bounded memory, because a table
 // can be larger than the heap.
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import type { ResultList } from '../../data/outcome/result.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { type KeyedText, sortTexts } from '../../system/external-sort.js';
 import { csvLine } from '../text/formats.js';
 import type { CellStyle } from './result-texts.js';
-import { RowFormatter, type TableRow } from './row-formatter.js';
+import { RowFormatter, type TableRow, type TableStyle } from './row-formatter.js';
 
 export const TABLE_FILE = 'reconciled.csv';
 export const CHANGES_FILE = 'changes.csv';
@@ -16,15 +17,27 @@ interface TableRowChange {
   readonly after: TableRow | null;
 }
 
-const VERBATIM: CellStyle = { isNeutral: false };
+const VERBATIM: TableStyle = { isNeutral: false };
 const NO_PREFIX = new Uint8Array(0);
 const ADDED = utf8('added,');
 const CHANGED = utf8('changed,');
 const REMOVED = utf8('removed,');
 
+/** Returns the style of a result's table, which has the column `#unresolved` only if some row needs it. */
+export const tableStyleOf = ({ rows }: ResultList, { isNeutral }: CellStyle = VERBATIM): TableStyle => ({
+  isNeutral,
+  marksUnresolved: rows.some(({ values }) => values.includes(undefined)),
+});
+
+/** Returns the names of a table's columns. No field's name can begin with `#`. */
+const columnsOf = ({ fields }: Schema, { marksUnresolved }: TableStyle): string[] => [
+  ...fields.map(({ name }) => name),
+  ...(marksUnresolved ? ['#unresolved'] : []),
+];
+
 /**
  * Generates `reconciled.csv` in pieces of whole lines: a header with the schema's field names, then the rows in key
- * order. Both an undecided and an absent value are written as an empty cell; breaks.csv tells them apart. An empty
+ * order. Both an undecided and an absent value are written as an empty cell; `#unresolved` tells them apart. An empty
  * piece lets the caller pause during a long sort.
  * @throws `OUTPUT_FAILED` if a large table cannot be sorted in the temporary folder
  */
@@ -37,7 +50,7 @@ export function* reconciledCsv(
   function* keyedLines(): Generator<KeyedText> {
     for (const row of rows) yield { key: formatter.select(row).sortKey(), text: formatter.line(NO_PREFIX) };
   }
-  yield csvLine(schema.fields.map(({ name }) => name));
+  yield csvLine(columnsOf(schema, style));
   yield* sortTexts(keyedLines());
 }
 
@@ -59,10 +72,11 @@ export function* changesCsv(
     for (const { before, after } of changes) {
       const change = before === null ? ADDED : after === null ? REMOVED : CHANGED;
       const text = formatter.select((after ?? before)!).line(change);
-      if (before && after && equalBytes(text, earlier.select(before).line(change))) continue;
+      const hasSameLine = before && after && equalBytes(text, earlier.select(before).line(change));
+      if (hasSameLine && earlier.unresolved === formatter.unresolved) continue;
       yield { key: formatter.sortKey(), text };
     }
   }
-  yield csvLine(['change', ...schema.fields.map(({ name }) => name)]);
+  yield csvLine(['change', ...columnsOf(schema, style)]);
   yield* sortTexts(keyedLines());
 }

@@ -38,7 +38,7 @@ import type { FileContent } from '../../system/output.js';
 import { jsonText } from '../text/formats.js';
 import { asVerification } from '../text/not-verified.js';
 import type { CellStyle } from './result-texts.js';
-import { CHANGES_FILE, reconciledCsv, TABLE_FILE } from './table-csv.js';
+import { CHANGES_FILE, reconciledCsv, TABLE_FILE, tableStyleOf } from './table-csv.js';
 
 /** The names of the files that accompany reconciled.csv. */
 export const TREE_FILE = 'tree.bin';
@@ -64,7 +64,10 @@ export function wholeTableFiles(
   style: CellStyle = { isNeutral: false },
 ): Map<string, FileContent> {
   return new Map<string, FileContent>([
-    [TABLE_FILE, reconciledCsv(result.base.format.schema, storedRows(result), style)],
+    [
+      TABLE_FILE,
+      reconciledCsv(result.base.format.schema, storedRows(result), tableStyleOf(result.list, style)),
+    ],
     [TREE_FILE, treeBytes(result, style)],
   ]);
 }
@@ -162,7 +165,8 @@ export function verifySealedTable(
     InputFile.use(treeFile, (input) => {
       const tree = new TreeReader(format, seal, input);
       const { undecidedIds, undecidedRows } = tree.header.list;
-      const rows = expectLines(table, reconciledCsv(format.schema, sealedRows(format, tree), tree.header));
+      const style = tableStyleOf(tree.header.list, tree.header);
+      const rows = expectLines(table, reconciledCsv(format.schema, sealedRows(format, tree), style));
       return { file, rows, undecidedKeys: undecidedIds.length + undecidedRows.length };
     }),
   );

@@ -36,7 +36,16 @@ export interface ShownResult {
 export function shownResultOf(
   details: Pick<
     OutcomeDetails,
-    'schema' | 'rowCounts' | 'breaks' | 'patterns' | 'similarKeys' | 'tolerated' | 'unopened' | 'explanations'
+    | 'schema'
+    | 'rowCounts'
+    | 'breaks'
+    | 'patterns'
+    | 'similarKeys'
+    | 'notCompared'
+    | 'unfilled'
+    | 'tolerated'
+    | 'unopened'
+    | 'explanations'
   >,
   differences = differencesOf(details),
 ) {

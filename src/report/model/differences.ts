@@ -1,3 +1,4 @@
+import type { UnfilledFields } from '../../data/advice/setup-faults.js';
 import type { SimilarKeys } from '../../data/advice/similar-keys.js';
 import { analysisOf } from './break-analysis.js';
 import { compareKeyText, shownKey } from './break-order.js';
@@ -67,8 +68,12 @@ export interface Differences {
   readonly byField: readonly FieldTotal[];
   /** The totals of each bank that differs, most keys first. */
   readonly byBank: readonly BankTotal[];
-  /** The keys that differ between banks only by padding, case or spacing. They need not have breaks. */
+  /** The keys that differ between banks only in how they are written. They need not have breaks. */
   readonly similarKeys: readonly SimilarKeys[];
+  /** The groups of banks that share so few keys with each other that their records were not compared, if any. */
+  readonly notCompared: readonly (readonly string[])[];
+  /** The fields that some banks leave empty, if most breaks say only that. */
+  readonly unfilled: UnfilledFields | null;
 }
 
 /** The labels that are shown instead of a field's name when a bank differs in a whole record. */
@@ -86,7 +91,12 @@ export function differencesOf({
   rowCounts,
   unopened = [],
   similarKeys = [],
-}: Pick<OutcomeDetails, 'similarKeys' | 'breaks' | 'tolerated' | 'rowCounts' | 'unopened'>): Differences {
+  notCompared = [],
+  unfilled = null,
+}: Pick<
+  OutcomeDetails,
+  'similarKeys' | 'notCompared' | 'unfilled' | 'breaks' | 'tolerated' | 'rowCounts' | 'unopened'
+>): Differences {
   const keysIn = (...states: NamedBreak['state'][]): Set<string> =>
     new Set(breaks.filter(({ state }) => states.includes(state)).map(({ id }) => id));
   const open = keysIn('unresolved', 'unvouched');
@@ -111,6 +121,8 @@ export function differencesOf({
       ),
     byBank: bankTotals(breaks),
     similarKeys,
+    notCompared,
+    unfilled,
   };
 }
 

@@ -1,6 +1,7 @@
 import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
+import { type UnfilledFields, uncomparedGroups, unfilledFields } from '../../data/advice/setup-faults.js';
 import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/advice/similar-keys.js';
 import { discoverTruth } from '../../data/advice/truth-discovery.js';
 import {
@@ -53,6 +54,10 @@ export interface OutcomeDetails {
   readonly patterns?: readonly BreakPattern[];
   /** @internal The keys that banks write differently, as far as the visible records show them. */
   readonly similarKeys?: readonly SimilarKeys[];
+  /** @internal The groups of banks that share few keys with each other. */
+  readonly notCompared?: readonly (readonly string[])[];
+  /** @internal The empty fields behind most breaks. */
+  readonly unfilled?: UnfilledFields | null;
   /**
    * The numbers that differ from the agreed one within their field's tolerance, by row and field. They are
    * not breaks.
@@ -95,6 +100,8 @@ export function nameOutcome(
   | 'unmaskedBreaks'
   | 'patterns'
   | 'similarKeys'
+  | 'notCompared'
+  | 'unfilled'
   | 'tolerated'
   | 'unopened'
   | 'explanations'
@@ -124,12 +131,19 @@ export function nameOutcome(
     const advice = each.field !== null && advised.get(`${each.id} ${each.field}`);
     return advice ? { ...each, advice } : each;
   };
+  const held = contestedKeys(schema, visible, rowOf);
+  const unknown = visible.breaks.filter(({ entry }) => !entry);
   const named = {
     schema,
     rowCounts: { all, complete: all - partial },
     breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)).map(withAdvice),
     patterns: breakPatterns(schema, visible.breaks),
-    similarKeys: findSimilarKeys(schema, contestedKeys(schema, visible, rowOf)),
+    similarKeys: findSimilarKeys(schema, held),
+    notCompared: uncomparedGroups(
+      all - contested.length,
+      [...held, ...unknown].map(({ holders }) => holders),
+    ),
+    unfilled: unfilledFields(schema, visible.breaks),
     tolerated: visible.tolerated ?? [],
     unopened,
     explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({

@@ -84,11 +84,13 @@ export function verdictOf(
   const open = openKeys(report);
   const isEmpty = report.keys.total === 0 || differences?.rows === 0;
   const similar = Math.max(0, ...(differences?.similarKeys ?? []).map(({ keys }) => keys));
+  const groups = differences?.notCompared.length ?? 0;
   const left = [
     ...(isExcess ? ['without guarantees'] : []),
     ...(isEmpty ? ['the table is empty'] : []),
     ...(open > 0 ? [`${counted(open, 'key')} open`] : []),
     ...(similar > 0 ? [`${counted(similar, 'key')} written differently`] : []),
+    ...(groups > 0 && similar === 0 ? [`${groups} groups of banks not compared`] : []),
     ...(skippedRows > 0 ? [`${counted(skippedRows, 'row')} left out`] : []),
     ...(parseWarnings.length > 0
       ? [`${counted(new Set(parseWarnings.map(({ field }) => field)).size, 'field')} in doubt`]

@@ -32,6 +32,7 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
       : []),
     ...parseWarnings.map(({ text }) => text),
     ...(differences?.similarKeys ?? []).map(similarKeysInWords),
+    ...(differences === null ? [] : stepsOfSetup(differences)),
     ...stepsOfOpenKeys(report, findings),
     ...stepsOfBanks(report),
     ...(differences === null ? [] : stepsOfDifferences(report, differences, findings)),
@@ -44,6 +45,23 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (differences.byBank.length > 0 || differences.unvouchedOf.length > 0)
     return [`Nothing: ${reportOf === null ? 'only attackers differ' : 'you do not differ'} from the result`];
   return ['Nothing: the table is complete, and no bank is known to differ from it'];
+}
+
+/** Returns the steps for banks that share few keys, and for columns that some banks lack. */
+function stepsOfSetup({ notCompared, unfilled }: Differences): string[] {
+  const steps: string[] = [];
+  if (notCompared.length > 0) {
+    const groups = notCompared.slice(0, MAX_NAMED_BANKS).map(fewNames);
+    if (groups.length < notCompared.length) groups.push('and others');
+    steps.push(
+      `Check that the banks export the same table and write its keys alike: these groups share few keys, so their records were not compared: ${groups.join('; ')}`,
+    );
+  }
+  if (unfilled)
+    steps.push(
+      `Consider "empty": "abstain" for ${fewNames(unfilled.fields)} in the schema: ${counted(unfilled.breaks, 'break')} only say that there is no value at ${fewNames(unfilled.banks)}`,
+    );
+  return steps;
 }
 
 /** Returns the names of the banks that are known to have attacked: those that an adversary ran, and those proven faulty. */

@@ -2,7 +2,12 @@ import type { SimilarKeys } from '../../data/advice/similar-keys.js';
 import { fewNames } from './findings.js';
 import { counted } from './numbers.js';
 
-const VARIATIONS = { spacing: 'spaces', case: 'case', padding: 'leading zeros' } as const;
+const VARIATIONS = {
+  spacing: 'spaces',
+  case: 'case',
+  branch: 'the branch code XXX',
+  padding: 'leading zeros',
+} as const;
 
 /** The most spellings of the example that are shown. */
 const MAX_SPELLINGS = 3;

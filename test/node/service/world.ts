@@ -30,7 +30,7 @@ import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
-import { reconciledCsv } from '../../../src/report/files/table-csv.js';
+import { reconciledCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
@@ -201,7 +201,8 @@ export class World extends Folder {
     const manifest = readManifest(this.json(`${bank}/manifest.json`), suite);
     const { file, results } = openResultFolder(this.at(epochFolder(`${bank}/results`, epoch)), manifest);
     try {
-      return [...reconciledCsv(manifest.schema, resultRows(results.get(file.result)))].join('');
+      const result = results.get(file.result);
+      return [...reconciledCsv(manifest.schema, resultRows(result), tableStyleOf(result.list))].join('');
     } finally {
       results.close();
     }

@@ -4,7 +4,7 @@ import { type Result, storedChanges } from '../../../src/data/outcome/result.js'
 import { sealedOutcome } from '../../../src/protocol/finalize/sealed-outcome.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { changesCsv } from '../../../src/report/files/table-csv.js';
+import { changesCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';
 import { jsonText } from '../../../src/report/text/formats.js';
 import type { FileContent } from '../../../src/system/output.js';
@@ -25,7 +25,10 @@ export function bankFiles(
   const outcome = { ...own, contested: contestedRows(own) };
   return new Map<string, FileContent>([
     ...outcomeFiles({ manifest, bank, seal, outcome }),
-    ['changes.csv', changesCsv(manifest.schema, storedChanges(previous, outcome), { isNeutral: false })],
+    [
+      'changes.csv',
+      changesCsv(manifest.schema, storedChanges(previous, outcome), tableStyleOf(outcome.list)),
+    ],
     ['seal.json', jsonText(sealDocument(manifest, seal))],
   ]);
 }

@@ -26,6 +26,8 @@ export const differences = (changes: Partial<Differences> = {}): Differences => 
   byField: [],
   byBank: [],
   similarKeys: [],
+  notCompared: [],
+  unfilled: null,
   ...changes,
 });
 export const found = (changes: Partial<Findings> = {}): Findings => ({
