@@ -148,7 +148,8 @@ function describeRejection(links: PeerTransport, faults: number): string | null 
   const names = rejecting.map(({ bank }) => bank).join(', ');
   return (
     `its links are rejected by ${names}, probably because they run another manifest. If this lasts, ask ` +
-    'their operators. If this bank was removed, stop this node, and ask them what became of its last submissions'
+    'their operators for the *.succession.json files that its successors folder lacks, as after a restored backup. ' +
+    'If this bank was removed, stop this node, and ask them what became of its last submissions'
   );
 }
 
