@@ -18,6 +18,8 @@ export class Operator {
   readonly #armed = new Map<Fault, number>();
   /** The position in `generations` of the manifest under which each bank has last listened. */
   readonly #generations = new Map<string, number>();
+  /** The furthest such position of each bank, which a restored backup does not set back. */
+  readonly #reached = new Map<string, number>();
   /** The banks that have logged that their feed is late. */
   readonly #lateFeeds = new Set<string>();
   /** The removed banks that have logged that they have left. */
@@ -73,6 +75,7 @@ export class Operator {
     if (event === 'listening') {
       const ids = this.cluster.generations.map(({ manifest }) => toHex(manifest.consortiumId));
       this.#generations.set(bank, ids.indexOf(fields.consortiumId as string));
+      this.#reached.set(bank, Math.max(this.#reached.get(bank) ?? 0, this.#generations.get(bank)!));
     }
     if (event === 'manifest changed' && !fields.member) this.#departed.add(bank);
     if (event === 'rejected by peers') this.#onRejected(bank);
@@ -80,10 +83,15 @@ export class Operator {
     if (event === 'epoch sealed' && !(fields.inputs as string[]).includes(bank)) this.#onLeftOut(bank);
   }
 
-  /** Nodes forward only the latest reconfiguration, so a bank that is further behind is given the files. */
+  /**
+   * Nodes forward only the latest reconfiguration, and retire the old keys once every bank has arrived. So a bank is
+   * given the files if it is further behind, or has fallen back after its arrival.
+   */
   #onRejected(bank: string): void {
     const { scheduler, nodes } = this.cluster;
-    const [ahead] = [...this.#generations].find(([, at]) => at > this.#generations.get(bank)! + 1) ?? [];
+    const own = this.#generations.get(bank)!;
+    const forwarded = own < this.#reached.get(bank)! ? own : own + 1;
+    const [ahead] = [...this.#generations].find(([, at]) => at > forwarded) ?? [];
     if (ahead) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(ahead)!));
   }
 

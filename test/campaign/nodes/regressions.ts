@@ -21,6 +21,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     interruptRecovery(await cryptography()),
   'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': () =>
     runSeed(201928, 5),
+  'a bank whose backup predates the manifest says so, and follows once it is given the files': () =>
+    runSeed(501187),
   'a removed bank restarts to help close the log': () => runSeed(202067),
 };
 
