@@ -168,7 +168,8 @@ export class RootSignatureCollector {
     if (signatures.size > round.saved) this.#save(epoch, signatures);
     round.saved = signatures.size;
     const mayAnswer = (bank: number) => awaited.has(bank) && !this.#departed.has(bank);
-    if (round.saved >= manifest.quorum || !linked.some(mayAnswer))
+    const isOutOfReach = round.saved + linked.filter(mayAnswer).length < manifest.quorum;
+    if (round.saved >= manifest.quorum || isOutOfReach)
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
   }
 
