@@ -62,7 +62,8 @@ export async function openSource(name: string, options: SourceOptions = {}): Pro
   const open = isUrl(from) ? openPostgres : BINARY_READERS[ending];
   if (open && all.format) sourceError('SOURCE_INVALID', name, '"format" applies only to text files');
   if (open) return { ...(await open(from, all)), name };
-  expectSupportedOptions(name, all, 'layout', 'fixedWidth');
+  // Each reader checks the dialect.
+  expectSupportedOptions(name, { ...all, dialect: undefined });
   const format = all.format ?? BANK_STATEMENT_FORMATS[ending] ?? tableFormatOf(from);
   if (format && !TEXT_FORMATS.includes(format))
     sourceError('SOURCE_INVALID', name, `"format" is none of ${TEXT_FORMATS.join(', ')}`);
@@ -87,13 +88,14 @@ async function openTable(path: string, format: 'csv' | 'json', options: SourceOp
     : new SourceFile(path);
   try {
     if (format === 'json') {
-      expectSupportedOptions(path, options);
+      expectSupportedOptions(path, options, 'encoding');
       if (dialect?.encoding && dialect.encoding !== 'utf-8')
         sourceError('SOURCE_INVALID', path, '"encoding" does not apply to JSON, which is UTF-8');
       const { jsonSource } = await import('./readers/json.js');
-      return await jsonSource(file, dialect);
+      return await jsonSource(file, options);
     }
     if (!dialect?.fixedWidth) return await openCsv(path, options, file);
+    expectSupportedOptions(path, options, 'fixedWidth', 'encoding', 'layout');
     const { fixedWidthSource } = await import('./readers/fixed-width.js');
     return fixedWidthSource(file, dialect, dialect.fixedWidth);
   } catch (error) {

@@ -1,3 +1,4 @@
+import { expectApplicable, type SourceTrait } from './dialects/members.js';
 import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
 
@@ -17,22 +18,19 @@ export function limitsOf(
 }
 
 /**
- * Refuses options that this kind of source would ignore. `layout` stands for the dialect's `skipLines`,
- * `footerRows` and `columns`.
+ * Refuses the options, and the members of the dialect, that this kind of source would ignore.
  * @throws `SOURCE_INVALID`
  */
 export function expectSupportedOptions(
   name: string,
   options: SourceOptions,
-  ...supported: ('sheet' | 'table' | 'query' | 'layout' | 'fixedWidth')[]
+  ...supported: ('sheet' | 'table' | 'query' | SourceTrait)[]
 ): void {
   const refuse = (member: string) =>
     sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   for (const member of ['sheet', 'table', 'query'] as const)
     if (options[member] !== undefined && !supported.includes(member)) refuse(member);
-  for (const member of ['skipLines', 'footerRows', 'columns'] as const)
-    if (options.dialect?.[member] && !supported.includes('layout')) refuse(member);
-  if (options.dialect?.fixedWidth && !supported.includes('fixedWidth')) refuse('fixedWidth');
+  if (options.dialect) expectApplicable(name, options.dialect, supported);
 }
 
 /** Quotes the parts of a qualified name for SQL. */

@@ -10,10 +10,14 @@ export class SourceFile {
   readonly #written: number;
   #descriptor = -1;
 
-  constructor(readonly name: string) {
+  /** @param descriptor an open file to take over, in place of the one with this name */
+  constructor(
+    readonly name: string,
+    descriptor?: number,
+  ) {
     try {
       // Without O_NONBLOCK, opening a pipe would wait for a writer.
-      this.#descriptor = openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
+      this.#descriptor = descriptor ?? openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
       const stats = fstatSync(this.#descriptor);
       if (!stats.isFile()) sourceError('SOURCE_UNREADABLE', name, 'it is not a regular file');
       this.size = stats.size;
@@ -62,12 +66,19 @@ export function readWholeFile(path: string, limit: number): Buffer {
   }
 }
 
-/** The bytes of a table, in a file or unpacked in memory. */
+/** The bytes of a table, in a file or unpacked from one. */
 export interface SourceBytes {
   readonly name: string;
   readonly size: number;
   read(from: number, to: number): Buffer;
   close(): void;
+}
+
+const PIECE_BYTES = 2 ** 16;
+
+/** Yields a range of a file in pieces. */
+export function* piecesOf(file: SourceBytes, from = 0, to = file.size): Generator<Buffer> {
+  for (let at = from; at < to; at += PIECE_BYTES) yield file.read(at, Math.min(to, at + PIECE_BYTES));
 }
 
 /** Returns the offset after the byte-order mark of UTF-8, or 0 if there is none. */

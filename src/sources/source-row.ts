@@ -17,6 +17,10 @@ export interface SourceRow {
   readonly member?: string | undefined;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
+  /** @internal Whether each cell of a CSV file was in quotes, if that matters to the dialect's `nulls`. */
+  readonly quoted?: readonly boolean[];
+  /** @internal Set if a quoted cell of a CSV file has a line end. */
+  readonly spansLines?: boolean;
   /**
    * Whether each column was stored as a number, date or time rather than as text. Such a cell is in plain
    * form (`-1234.5`, ISO 8601), and the dialect's decimal and thousands separators do not apply to it.

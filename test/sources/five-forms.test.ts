@@ -228,9 +228,9 @@ describe('stored numbers', () => {
       rows: ['5', '4', '5'].map((amount) => ['7', amount]),
     });
     const fields = { id: { type: 'integer' }, n: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } };
-    const schema = parseSchema({ ...SCHEMA, key: ['id', 'n'], occurrence: 'n', fields });
+    const schema = parseSchema({ ...SCHEMA, key: ['id', 'amount', 'n'], occurrence: 'n', fields });
     const { dataset } = await readDataset(schema, await openSource(name, { schema }));
-    expect(valuesOf(dataset)).toEqual(['7,1,400', '7,2,500', '7,3,500']);
+    expect(valuesOf(dataset)).toEqual(['7,1,400', '7,1,500', '7,2,500']);
   });
 
   it.each(FORMS)('are not confused with a text in %s', async (form) => {

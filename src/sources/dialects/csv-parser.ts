@@ -15,6 +15,10 @@ export interface CsvRow {
   /** The physical line on which the row starts. A quoted cell may span more lines. */
   readonly line: number;
   readonly cells: readonly string[];
+  /** Whether each cell was in quotes. It is given only with {@link CsvSyntax.listsQuoted}. */
+  readonly quoted?: readonly boolean[];
+  /** Set if a quoted cell has a line end. */
+  spansLines?: boolean;
 }
 
 /** The maximum length of a cell in UTF-16 units. */
@@ -30,6 +34,8 @@ export interface CsvSyntax {
   readonly delimiter: string;
   readonly quote: string | null;
   readonly escape?: string | null;
+  /** Whether rows say which of their cells were in quotes. */
+  readonly listsQuoted?: boolean;
 }
 
 const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
@@ -133,13 +139,18 @@ export function* parseCsv(
   }
   while (hasMore()) {
     const blank = text.charCodeAt(at) === LF || text.charCodeAt(at) === CR;
-    const row = { line, cells: [] as string[] };
+    const cells: string[] = [];
+    const quoted: boolean[] | null = syntax.listsQuoted ? [] : null;
+    const row: CsvRow = quoted ? { line, cells, quoted } : { line, cells };
     for (;;) {
       if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
-      row.cells.push(text.charCodeAt(at) === quote ? quotedCell() : plainCell());
+      const isQuoted = text.charCodeAt(at) === quote;
+      quoted?.push(isQuoted);
+      cells.push(isQuoted ? quotedCell() : plainCell());
       if (text.charCodeAt(at) !== delimiter) break;
       at++;
     }
+    if (line > row.line) row.spansLines = true;
     if (at < text.length) endLine();
     if (!blank) yield row;
   }

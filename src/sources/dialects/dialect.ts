@@ -110,7 +110,7 @@ export interface Dialect {
    */
   readonly impliedDecimals: Readonly<Record<string, number>>;
   /**
-   * Whether floating-point numbers from a workbook, Parquet file or database are refused, or rounded to the
+   * Whether floating-point numbers, stored as such or written with all their digits, are refused, or rounded to the
    * field's scale. A float is rounded only if it is the nearest one to the result, or is off by at most a
    * millionth of the last digit (for large numbers one part in 10^15, up to a thousandth of that digit). It
    * is refused from 10^15 units of the last digit on, or from 2^23 for a float of 32 bits.
@@ -130,9 +130,10 @@ export interface Dialect {
   readonly footerRows: number;
   /**
    * Words that stand for an empty cell, such as `NULL` or `n/a`. They are compared with the whole trimmed
-   * cell.
+   * cell. An object has the words by field name, and those for all columns under `*`. A quoted text of a CSV file is
+   * empty only if the word is listed under its field's name.
    */
-  readonly nulls: readonly string[];
+  readonly nulls: readonly string[] | Readonly<Record<string, readonly string[]>>;
   /**
    * Normalisation steps that run before the schema's, by field name. They remove what only this bank writes,
    * such as a currency symbol.
@@ -279,11 +280,7 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
   constants: constantsProblem,
   splitBatches: flagProblem,
   footerRows: countProblem,
-  nulls: listOf(
-    (value) => typeof value === 'string' && value.trim() === value && value !== '',
-    MAX_NULLS,
-    'words',
-  ),
+  nulls: nullsProblem,
   normalise: normaliseProblem,
   dateFormats: formatsProblem,
   dateFromMidnight: flagProblem,
@@ -293,6 +290,31 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
   dropMicroseconds: flagProblem,
   where: listOf((value) => parseCondition(value) !== null, MAX_FIELDS, `conditions: ${CONDITION_FORM}`),
 };
+
+function nullsProblem(value: unknown): string | null {
+  const isWord = (word: unknown): boolean => typeof word === 'string' && word.trim() === word && word !== '';
+  const lists = isPlainObject(value) ? Object.values(value) : [value];
+  return lists.map(listOf(isWord, MAX_NULLS, 'words')).find((problem) => problem !== null) ?? null;
+}
+
+const isList = (nulls: Dialect['nulls']): nulls is readonly string[] => Array.isArray(nulls);
+
+/** Returns the words that the dialect's `nulls` list under a field's name, or by default those for all columns. */
+export function nullWords({ nulls }: Pick<Dialect, 'nulls'>, name = '*'): readonly string[] {
+  if (isList(nulls)) return name === '*' ? nulls : [];
+  return Object.hasOwn(nulls, name) ? nulls[name]! : [];
+}
+
+/**
+ * Returns whether a trimmed cell of a field or column stands for an empty one.
+ * @param isText whether quotes mark the cell as a text, which the field could hold
+ */
+export const meansNull = (
+  dialect: Pick<Dialect, 'nulls'>,
+  name: string,
+  cell: string,
+  isText = false,
+): boolean => (!isText && nullWords(dialect).includes(cell)) || nullWords(dialect, name).includes(cell);
 
 function flagProblem(value: unknown): string | null {
   return typeof value === 'boolean' ? null : 'is not true or false';
@@ -417,6 +439,9 @@ export function expectDialectFields(dialect: Dialect, fields: readonly Field[]):
     debits: fields.filter(({ type }) => type === 'integer' || type === 'decimal'),
     impliedDecimals: fields.filter(({ type }) => type === 'decimal'),
   };
+  for (const name of isList(dialect.nulls) ? [] : Object.keys(dialect.nulls))
+    if (name !== '*' && !fields.some((field) => field.name === name))
+      refuse('nulls', `names "${name}", which is not a field`);
   for (const name of dialect.negate)
     if (!allowed.debits.some((field) => field.name === name))
       refuse('negate', `names "${name}", which is not a field of a suitable numeric type`);

@@ -54,3 +54,13 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   if (!/^[0-9]*$/.test(plain) || (plain === '' && fraction === null)) return null;
   return `${sign}${plain}${fraction === null ? '' : `.${fraction}`}`;
 }
+
+/** Writes out a number with an exponent of up to two digits, such as `1.50E-2`. Returns null for any other text. */
+export function withoutExponent(text: string): string | null {
+  const [, sign, whole, fraction = '', exponent] = /^(-?)(\d+)(?:\.(\d+))?e([-+]?\d{1,2})$/i.exec(text) ?? [];
+  if (whole === undefined) return null;
+  const decimals = fraction.length - Number(exponent);
+  if (decimals <= 0) return sign + whole + fraction + '0'.repeat(-decimals);
+  const digits = (whole + fraction).padStart(decimals + 1, '0');
+  return `${sign}${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
+}

@@ -38,6 +38,11 @@ export class TimeZone {
     return instant < change ? before : after;
   }
 
+  /** Returns the day, since 1970-01-01, that the zone's calendars show at an instant. */
+  dayAt(instant: number): bigint {
+    return BigInt(Math.floor((instant + this.offsetAt(instant)) / DAY));
+  }
+
   /**
    * Returns the offsets with which the zone's clocks show a local time. There is none if the clocks skip the
    * time, and there are two, the earlier instant's first, if they repeat it.

@@ -2,7 +2,7 @@ import { parseDay, parseTimestamp, timeParts } from '../../data/schema/date.js';
 import { compileDateFormat } from '../../data/schema/date-format.js';
 import { DEFAULT_PIVOT, MAX_SCALE } from '../../data/schema/field.js';
 import { NULL_WORD } from '../../data/schema/plain-forms.js';
-import { type Dialect, defineDialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Dialect, defineDialect, meansNull, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import type { SourceRow } from '../source-row.js';
 import { USUAL_FORMATS } from '../table/cell-hint.js';
@@ -71,8 +71,12 @@ export function guessColumns(sample: SampledRows): {
   const given = defineDialect(sample.dialect);
   const columns = sample.columns.map((_, c) =>
     sample.rows
-      .map(({ line, cells, typed }) => ({ line, isTyped: typed?.[c] ?? false, text: cells[c]!.trim() }))
-      .filter(({ text }) => text !== '' && !given.nulls.includes(text)),
+      .map((row) => ({
+        line: row.line,
+        isTyped: row.typed?.[c] ?? false,
+        text: cellAt(given, sample, row, c).trim(),
+      }))
+      .filter(({ text }) => text !== ''),
   );
   const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped));
   // A file uses one notation throughout, so prefer the one that parses the most columns.
@@ -97,7 +101,7 @@ export function guessColumns(sample: SampledRows): {
       : ranked(FORMATS, ({ read }, text) => read(text, DEFAULT_PIVOT));
   const guesses = columns.map((cells, c): ColumnGuess => {
     if (cells.length === 0) return { type: null, questions: [] };
-    if (all(cells, (text) => BOOLEAN.exec(text))) return { type: 'boolean', questions: [] };
+    if (all(cells, (text) => BOOLEAN.exec(text))) return asBoolean(cells);
     if (all(cells, parseTimestamp)) return { type: 'timestamp', questions: [] };
     return (
       asDate(cells, formats) ??
@@ -116,6 +120,29 @@ export function guessColumns(sample: SampledRows): {
       ...sample.dialect,
     },
   };
+}
+
+/** Returns a cell of a sample, or an empty text if the dialect declares it as a null word. */
+export function cellAt(
+  dialect: Dialect,
+  { columns }: Pick<SampledRows, 'columns'>,
+  { cells, quoted }: SourceRow,
+  c: number,
+): string {
+  return meansNull(dialect, columns[c]!.toLowerCase(), cells[c]!.trim(), quoted?.[c]) ? '' : cells[c]!;
+}
+
+/** A boolean is written as true or false, so any other word is a question. `NO` alone is as likely to be Norway. */
+function asBoolean(cells: readonly Cell[]): ColumnGuess {
+  const words = new Set(cells.map(({ text }) => text.toLowerCase()));
+  const isPair = words.size === 2 && words.has('yes') && words.has('no');
+  const choice = isPair ? 'a boolean, as proposed, or a text' : 'a text, as proposed, or a boolean';
+  const questions = ask(
+    cells,
+    /^(yes|no)$/i,
+    `has yes or no, which a boolean turns into true or false. Is it ${choice}?`,
+  );
+  return { type: isPair || questions.length === 0 ? 'boolean' : 'string', questions };
 }
 
 /** A test of a trimmed cell, which is true only for the first cell of its kind. */
@@ -145,6 +172,7 @@ export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect:
     isEmpty,
     once((text) => PADDED.test(text)),
     once((text) => LONG.test(text)),
+    once((text) => /^(yes|no)$/i.test(text)),
     once((text, isTyped) => text !== '' && (text.length > MAX_PARSED_LENGTH || read(text, isTyped) === null)),
     hasMoreDecimals,
   ];

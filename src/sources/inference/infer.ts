@@ -11,7 +11,7 @@ import { columnKey } from '../../data/schema/normalise.js';
 import { parseSchema } from '../../data/schema/schema-json.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
-import { type ColumnGuess, guessColumns } from './column.js';
+import { type ColumnGuess, cellAt, guessColumns } from './column.js';
 import type { TableSample } from './sample.js';
 
 /** A question that a person must answer about a proposed schema. */
@@ -136,14 +136,14 @@ function columnsOf(sample: TableSample, ask: (question: string) => void) {
     );
   const rows = filled.filter(({ cells }) => cells.length === headers.length);
   const { guesses, dialect } = guessColumns({ ...sample, rows });
-  const { nulls } = defineDialect(sample.dialect);
+  const declared = defineDialect(sample.dialect);
   const columns = new Map<string, Column>();
   const implied = new Map(
     Object.entries(defineDialect(dialect).impliedDecimals).map(([name, scale]) => [columnKey(name), scale]),
   );
   for (const [c, header] of headers.entries()) {
     const key = columnKey(header);
-    const texts = rows.map(({ cells }) => (nulls.includes(cells[c]!.trim()) ? '' : cells[c]!));
+    const texts = rows.map((row) => cellAt(declared, sample, row, c));
     const scale = implied.get(key);
     if (scale !== undefined) guesses[c] = { type: 'decimal', scale, questions: [] };
     if (sample.inexact?.includes(header))

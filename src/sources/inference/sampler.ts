@@ -1,6 +1,7 @@
-import { defineDialect } from '../dialects/dialect.js';
+import { type Dialect, defineDialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
-import { type CellTest, guessColumns, outlierTests, type SampledRows } from './column.js';
+import { LayoutWatch } from '../table/layout-watch.js';
+import { type CellTest, cellAt, guessColumns, outlierTests, type SampledRows } from './column.js';
 
 /**
  * Takes the sample of a table from a stream of all its rows. It keeps the first `limit` rows, and after them
@@ -11,16 +12,22 @@ export class Sampler {
   readonly #rows: SourceRow[] = [];
   /** The tests of each column, or null while the first rows are collected. */
   #tests: CellTest[][] | null = null;
-  readonly #nulls: readonly string[];
+  readonly #dialect: Dialect;
+  readonly #layout: LayoutWatch;
 
   constructor(
     private readonly table: Omit<SampledRows, 'rows'>,
     private readonly limit: number,
   ) {
-    this.#nulls = defineDialect(table.dialect).nulls;
+    this.#dialect = defineDialect(table.dialect);
+    this.#layout = new LayoutWatch(
+      { name: 'the sample', header: { line: 1, cells: table.columns }, notices: [], footer: [] },
+      ',',
+    );
   }
 
   add(row: SourceRow): void {
+    if (this.#layout.passesOver(row)) return;
     if (this.#rows.length < this.limit || this.#isOutlier(row)) this.#rows.push(row);
   }
 
@@ -34,8 +41,7 @@ export class Sampler {
     if (!this.#isUsable(row)) return false;
     let isOutlier = false;
     for (const [c, tests] of this.#tests.entries()) {
-      const trimmed = row.cells[c]!.trim();
-      const text = this.#nulls.includes(trimmed) ? '' : trimmed;
+      const text = cellAt(this.#dialect, this.table, row, c).trim();
       // Every test must see the cell, because each one remembers what it has found.
       for (const test of tests) if (test(text, row.typed?.[c] ?? false)) isOutlier = true;
     }

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import { type Node, type ParseError, parseTree } from 'jsonc-parser';
 import { nextTurn } from '../../system/time.js';
 import { MAX_CELLS } from '../dialects/csv-parser.js';
-import type { Dialect } from '../dialects/dialect.js';
-import { BATCH_ROWS, inBatches, type Source } from '../source.js';
+import { withoutExponent } from '../dialects/plain-number.js';
+import { BATCH_ROWS, inBatches, type Source, type SourceOptions } from '../source.js';
 import { sourceError } from '../source-error.js';
 import { type SourceBytes, textStart } from '../source-file.js';
 import type { SourceRow } from '../source-row.js';
@@ -33,7 +33,7 @@ interface JsonObject {
  * Streams a JSON array of objects, or JSON lines. Numbers keep the digits that are written. The file is read
  * twice, because a column may first appear in the last object.
  */
-export async function jsonSource(file: SourceBytes, dialect: Dialect | undefined): Promise<Source> {
+export async function jsonSource(file: SourceBytes, { dialect, schema }: SourceOptions): Promise<Source> {
   const columns = new Set<string>();
   let count = 0;
   for (const object of objectsOf(file)) {
@@ -42,7 +42,9 @@ export async function jsonSource(file: SourceBytes, dialect: Dialect | undefined
       refuse(file, object.line, `there are more than ${MAX_CELLS} columns: export fewer`);
     if (++count % BATCH_ROWS === 0) await nextTurn();
   }
-  const names = [...columns];
+  // A file without objects names no column, and lacks none.
+  const unwritten = schema?.fields.filter(({ name }) => !Object.hasOwn(dialect?.constants ?? {}, name));
+  const names = count === 0 && unwritten ? unwritten.map((field) => field.columns[0]!) : [...columns];
   return {
     name: file.name,
     header: { line: 1, cells: names },
@@ -84,7 +86,8 @@ function membersOf(file: SourceBytes, { line, bytes }: JsonObject): Map<string, 
       const name = prefix + key.value;
       if (name.length > MAX_NAME_LENGTH) refuse(file, line, 'the name of a member is too long: shorten it');
       if (members.has(name)) refuse(file, line, 'the object has a member twice: remove one');
-      const value = node.type === 'number' ? text.slice(node.offset, node.offset + node.length) : node.value;
+      const written = text.slice(node.offset, node.offset + node.length);
+      const value = node.type === 'number' ? (withoutExponent(written) ?? written) : node.value;
       members.set(name, { ...node, value });
       if (node.type === 'object') collect(node, `${name}.`);
     }

@@ -1,36 +1,88 @@
-import { gunzipSync } from 'node:zlib';
+/**
+ * Tables that are packed with gzip or ZIP. Readers go through a table more than once, and its checksum comes last, so
+ * it is first streamed into a temporary file. That file has no name, and is encrypted under a key that only memory holds.
+ */
+
+import { createCipheriv } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { closeSync, openSync, rmSync, writeSync } from '../../system/files.js';
+import { randomBytes } from '../../system/random.js';
 import { sourceError } from '../source-error.js';
-import { readWholeFile, type SourceBytes } from '../source-file.js';
+import { piecesOf, type SourceBytes, SourceFile } from '../source-file.js';
 import { listMembers, unpack } from './bank-statements/archive.js';
-import { MAX_TABLE_BYTES } from './csv/read-csv.js';
+
+/** The largest ratio of compression, against bombs. It applies beyond the first MiB. */
+const MAX_RATIO = 200;
+const CIPHER_BLOCK = 16;
 
 /**
- * Unpacks a gzip file, or the only file of a ZIP archive, into at most 256 MiB of memory.
+ * Opens the content of a gzip file, or the only file of a ZIP archive.
  * @throws `SourceError`
  */
 export async function openPacked(path: string): Promise<SourceBytes> {
-  const bytes = /\.gz$/i.test(path) ? gunzip(path) : await unzip(path);
-  return { name: path, size: bytes.length, read: (from, to) => bytes.subarray(from, to), close: () => {} };
-}
-
-function gunzip(path: string): Buffer {
-  const packed = readWholeFile(path, MAX_TABLE_BYTES);
-  const maxOutputLength = Math.min(MAX_TABLE_BYTES, 2 ** 20 + 200 * packed.length);
+  const packed = new SourceFile(path);
   try {
-    return gunzipSync(packed, { maxOutputLength });
+    return await spool(path, /\.gz$/i.test(path) ? gunzip(packed) : unzip(packed));
   } catch (error) {
-    if ((error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE') tooLarge(path, maxOutputLength);
-    return sourceError('SOURCE_UNREADABLE', path, 'it is damaged or not gzip: fetch it again');
+    if (isConcordatError(error)) throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    const reason = code?.startsWith('Z_')
+      ? 'it is damaged or not gzip: fetch it again'
+      : `it cannot be unpacked in ${tmpdir()} (${code}): free space there, or set TMPDIR`;
+    return sourceError('SOURCE_UNREADABLE', path, reason);
+  } finally {
+    packed.close();
   }
 }
 
-async function unzip(path: string): Promise<Buffer> {
-  const [member, second] = await listMembers(path);
-  if (!member || second) sourceError('SOURCE_INVALID', path, 'it must hold one file: pack the table alone');
-  if (member.size > MAX_TABLE_BYTES) tooLarge(path, MAX_TABLE_BYTES);
-  return unpack(path, member);
+async function* gunzip(packed: SourceFile): AsyncGenerator<Buffer> {
+  const limit = 2 ** 20 + MAX_RATIO * packed.size;
+  let size = 0;
+  // An error also ends the iteration, so the callback has nothing to do.
+  for await (const piece of pipeline(piecesOf(packed), createGunzip(), () => {})) {
+    size += piece.length;
+    if (size > limit)
+      sourceError('SOURCE_TOO_LARGE', packed.name, `it unpacks to more than ${limit} bytes: unpack it first`);
+    yield piece;
+  }
 }
 
-function tooLarge(path: string, limit: number): never {
-  return sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${limit} bytes: unpack it first`);
+async function* unzip(packed: SourceFile): AsyncGenerator<Buffer> {
+  const [member, second] = await listMembers(packed);
+  if (!member || second)
+    sourceError('SOURCE_INVALID', packed.name, 'it must hold one file: pack the table alone');
+  yield* unpack(packed.name, member);
+}
+
+async function spool(name: string, pieces: AsyncIterable<Buffer>): Promise<SourceBytes> {
+  const key = randomBytes(16);
+  const path = join(tmpdir(), `concordat.tmp-${randomBytes(6).toString('hex')}`);
+  const descriptor = openSync(path, 'wx+', 0o600);
+  try {
+    rmSync(path);
+    const cipher = cipherAt(key, 0);
+    for await (const piece of pieces) {
+      const bytes = cipher.update(piece);
+      for (let done = 0; done < bytes.length; ) done += writeSync(descriptor, bytes, done);
+    }
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+  const file = new SourceFile(name, descriptor);
+  const read = (from: number, to: number): Buffer => cipherAt(key, from).update(file.read(from, to));
+  return { name, size: file.size, read, close: () => file.close() };
+}
+
+/** Returns AES in counter mode, which both encrypts and decrypts, at an offset of its stream. */
+function cipherAt(key: Uint8Array, offset: number) {
+  const counter = Buffer.alloc(CIPHER_BLOCK);
+  counter.writeBigUInt64BE(BigInt(Math.floor(offset / CIPHER_BLOCK)), 8);
+  const cipher = createCipheriv('aes-128-ctr', key, counter);
+  cipher.update(Buffer.alloc(offset % CIPHER_BLOCK));
+  return cipher;
 }

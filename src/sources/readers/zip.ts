@@ -1,6 +1,8 @@
+import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import yauzl from 'yauzl';
 import { expectAtMost } from '../sandbox/decoder.js';
+import { piecesOf, type SourceBytes } from '../source-file.js';
 
 const MAX_MEMBERS = 10_000;
 const MAX_MEMBER_BYTES = 2 ** 31;
@@ -24,19 +26,29 @@ export interface ZipMember {
 }
 
 /**
- * Lists the members of a ZIP archive, given as its bytes or its path. A path stays open until the process
+ * Lists the members of a ZIP archive, given as an open file or its path. A path stays open until the process
  * exits, so only a decoder process may pass one.
  * @throws `LimitExceeded`, or a plain `Error` for damage
  */
-export async function listZip(archive: string | Buffer): Promise<ZipMember[]> {
+export async function listZip(archive: string | SourceBytes): Promise<ZipMember[]> {
   const zip = await (typeof archive === 'string'
     ? yauzl.openPromise(archive, { autoClose: false })
-    : yauzl.fromBufferPromise(archive));
+    : yauzl.fromRandomAccessReaderPromise(new RangeReader(archive), archive.size, { autoClose: false }));
   expectAtMost(zip.entryCount, MAX_MEMBERS, 'parts');
   const members: ZipMember[] = [];
   for await (const entry of zip.eachEntry())
     members.push({ name: entry.fileName, size: entry.uncompressedSize, chunks: () => unpack(zip, entry) });
   return members;
+}
+
+class RangeReader extends yauzl.RandomAccessReader {
+  constructor(private readonly file: SourceBytes) {
+    super();
+  }
+
+  override _readStreamForRange(from: number, to: number): Readable {
+    return Readable.from(piecesOf(this.file, from, to), { objectMode: false });
+  }
 }
 
 async function* unpack(zip: yauzl.ZipFile, entry: yauzl.Entry): AsyncGenerator<Buffer> {

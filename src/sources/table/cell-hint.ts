@@ -37,6 +37,8 @@ type NumberField = Extract<Field, { type: 'integer' | 'decimal' }>;
 const DIRECTION_WORD = /^([CDHS]|CR|D[BR]|Af|Bij|credit|debit|Haben|Soll)$/i;
 
 function numberHint(field: NumberField, text: string, dialect: Dialect): string | null {
+  if (dialect.floats === 'refuse' && /^-?[0-9]([.,][0-9]+)?[eE]-[0-9]{2}$/.test(text))
+    return 'a spreadsheet may have shortened it; if a program printed all its digits, declare "floats": "round"';
   if (/^[-+]?[0-9]+([.,][0-9]+)?[eE][-+]?[0-9]+$/.test(text))
     return 'it is the short form of a spreadsheet, which may have lost digits: export the column in full';
   const found = otherNumbers(field, text, dialect);

@@ -18,8 +18,8 @@ import {
   type ValueError,
   valueError,
 } from '../../data/schema/value.js';
-import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
-import { plainNumber } from '../dialects/plain-number.js';
+import { type Dialect, meansNull, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { plainNumber, withoutExponent } from '../dialects/plain-number.js';
 import { serialDay } from '../dialects/serial-day.js';
 import { timeZone } from '../dialects/time-zone.js';
 import type { SourceRow } from '../source-row.js';
@@ -32,7 +32,7 @@ import { exactFloat, roundFloat, withoutScale } from './stored-number.js';
  * and line ends are refused.
  * @throws {@link ValueError}, with a suggested dialect setting if one would make the cell valid
  */
-export function readCell(field: Field, text: string, dialect: Dialect): Value {
+export function readCell(field: Field, text: string, dialect: Dialect, isQuoted = false): Value {
   const normalised = normalisedCell(field, text, dialect);
   const control = CONTROL.exec(normalised)?.[0].charCodeAt(0);
   if (control !== undefined)
@@ -41,13 +41,41 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
       `has the control character ${codePoint(control)}, which is not allowed in a table`,
     );
   try {
-    return dialect === PLAIN_DIALECT ? parseValue(field, normalised) : readAs(field, normalised, dialect);
+    return dialect === PLAIN_DIALECT
+      ? parseValue(field, normalised)
+      : readAs(field, normalised, dialect, isQuoted);
   } catch (error) {
     if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+    const printed = printedNumber(field, normalised.trim(), dialect);
+    if (printed !== null) return parseValue(field, printed);
     const hint = cellHint(field, normalised.trim(), dialect);
     if (hint === null) throw error;
     return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${hint}`);
   }
+}
+
+/**
+ * Returns the plain form of a number as programs print it: with an exponent or, if the dialect rounds floats, with a
+ * float's excess digits. Returns null for any other text, and for one that may have been shortened.
+ * @throws {@link ValueError} if the excess digits are not the error of a float
+ */
+function printedNumber(field: Field, text: string, dialect: Dialect): string | null {
+  if (field.type !== 'integer' && field.type !== 'decimal') return null;
+  if (Object.hasOwn(dialect.impliedDecimals, field.name)) return null;
+  if (dialect.decimal !== '.' && text.includes('.')) return null;
+  const pointed = text.replace(dialect.decimal, '.');
+  const scale = field.type === 'decimal' ? field.scale : 0;
+  // Programs write one digit before the point, and never a form such as the reference 7E2.
+  const expanded = /^-?\d(\.\d+e|e[-+])/i.test(pointed) ? withoutExponent(pointed) : null;
+  const plain = expanded ?? pointed;
+  const decimals = /^-?\d+\.(\d+)$/.exec(plain)?.[1]?.length ?? 0;
+  if (dialect.floats === 'round' && decimals > scale) return roundFloat(field, plain, 'double', scale);
+  if (expanded === null) return null;
+  // Spreadsheets and printf round to a few digits, and write a sign and two digits after the E.
+  const [, fraction = '', exponent] = /^-?[1-9](?:\.(\d+))?e([-+]\d{2,})$/i.exec(pointed) ?? [];
+  const mayBeShortened = exponent !== undefined && fraction.length - Number(exponent) < scale;
+  const isSmallFloat = dialect.floats === 'round' && Number(exponent) < 0;
+  return mayBeShortened && !isSmallFloat ? null : withoutScale(expanded);
 }
 
 /** The cache of dialects with their number separators reset to the plain ones. */
@@ -61,7 +89,7 @@ const withoutSeparators = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_D
 export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
   const fault = row.cellErrors?.get(column);
   if (fault !== undefined) valueError(field.name, fault);
-  if (!row.typed?.[column]) return readCell(field, row.cells[column]!, dialect);
+  if (!row.typed?.[column]) return readCell(field, row.cells[column]!, dialect, row.quoted?.[column]);
   const text = typedText(field, row, column, dialect);
   if (dialect.dateFromTime && dialect.zone === null && field.type === 'date') expectWrittenDay(field, text);
   if (field.type !== 'decimal' && field.type !== 'integer') return readCell(field, text, dialect);
@@ -80,7 +108,7 @@ function typedText(field: Field, row: SourceRow, column: number, dialect: Dialec
   const text = row.cells[column]!;
   const float = row.floats?.get(column);
   if (float === undefined) return field.type === 'decimal' ? text : withoutScale(text);
-  if (text === '' || dialect.nulls.includes(text)) return text;
+  if (text === '' || meansNull(dialect, field.name, text)) return text;
   if (field.type !== 'decimal' && field.type !== 'integer')
     return withoutScale(exactFloat(field, text, float));
   const hasFraction = field.type === 'decimal' && !Object.hasOwn(dialect.impliedDecimals, field.name);
@@ -109,9 +137,11 @@ const CONTROL = /[^\t\n\r -~\u00a0-\uffff]/;
 
 const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
 
-function readAs(field: Field, text: string, dialect: Dialect): Value {
+function readAs(field: Field, text: string, dialect: Dialect, isQuoted: boolean): Value {
   const trimmed = text.trim();
-  if (dialect.nulls.includes(trimmed)) return parseValue(field, '');
+  const isText =
+    isQuoted && (field.type === 'string' || (field.type === 'enum' && field.values.includes(trimmed)));
+  if (meansNull(dialect, field.name, trimmed, isText)) return parseValue(field, '');
   if (trimmed === '') return parseValue(field, text);
   switch (field.type) {
     case 'integer':
@@ -187,8 +217,7 @@ function dayOfTime(field: DateField, text: string, dialect: Dialect): bigint {
   const offset = offsetOf(parts.zone) ?? valueError(field.name, `${quoteText(text)} has an invalid offset`);
   if (dialect.zone === null) return written;
   const instant = Number(written * DAY_MS) + 1000 * parts.seconds - offset;
-  const local = instant + timeZone(dialect.zone).offsetAt(instant);
-  const day = BigInt(Math.floor(local / Number(DAY_MS)));
+  const day = timeZone(dialect.zone).dayAt(instant);
   checkValue(field, day);
   return day;
 }

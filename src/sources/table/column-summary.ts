@@ -3,6 +3,7 @@ import { isNullWord } from '../../data/schema/plain-forms.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
+import { nullWords } from '../dialects/dialect.js';
 
 /** The number of sample cells kept for each column. */
 const SAMPLES = 3;
@@ -66,6 +67,7 @@ export interface ColumnSummary {
 export class ColumnSummariser {
   readonly #field: Field;
   readonly #decimal: string;
+  readonly #declaredNulls: readonly string[];
   /** The scale of a decimal field, or −1 for other types. */
   readonly #scale: number;
   #values = 0;
@@ -79,7 +81,8 @@ export class ColumnSummariser {
   /** Whether the column's separator is known to be a decimal separator. */
   #hasPoint = false;
 
-  constructor(field: Field, dialect: Pick<Dialect, 'decimal' | 'thousands'>) {
+  constructor(field: Field, dialect: Pick<Dialect, 'decimal' | 'thousands' | 'nulls'>) {
+    this.#declaredNulls = nullWords(dialect);
     this.#field = field;
     this.#scale = field.type === 'decimal' ? field.scale : -1;
     this.#decimal = dialect.decimal;
@@ -93,8 +96,7 @@ export class ColumnSummariser {
   }
 
   add(line: number, text: string, value: Value, isTyped = false): void {
-    const isOrdinary =
-      (value === null) === (text === '') && !(typeof value === 'string' && isNullWord(value));
+    const isOrdinary = (value === null) === (text === '') && !this.#isNullWord(value);
     if (!isOrdinary || !this.count(text, isTyped)) this.#addWithSamples(line, text, value, isTyped);
   }
 
@@ -103,12 +105,13 @@ export class ColumnSummariser {
     else this.#values++;
     const sample = (): CellSample => ({ line, text, value: formatValue(this.#field, value) });
     if (this.#wantsSample(text)) this.#samples.push(sample());
-    if (typeof value === 'string' && isNullWord(value)) this.#nullWords.add(sample);
+    if (this.#isNullWord(value)) this.#nullWords.add(sample);
     if (isTyped && this.#losesZeros(text)) this.#surplus.add(sample);
-    if (this.#field.type !== 'decimal' || value === null || isTyped) return;
+    if (this.#field.type !== 'decimal' || value === null || isTyped || /\de[-+\d]/i.test(text)) return;
     const mark = text.lastIndexOf(this.#decimal);
     const fraction = mark < 0 ? '' : /^[0-9]*/.exec(text.slice(mark + 1))![0];
-    if (fraction.length > this.#field.scale) this.#surplus.add(sample);
+    // Other excess digits are those of a float that the dialect rounds.
+    if (/^0+$/.test(fraction.slice(this.#field.scale))) this.#surplus.add(sample);
     if (this.#hasPoint) return;
     if (fraction.length === 3 && /^\D*[1-9][0-9]{0,2}$/.test(text.slice(0, mark))) this.#grouped.add(sample);
     else if (mark >= 0 || /[0-9]{4}/.test(text)) this.#hasPoint = true;
@@ -130,6 +133,11 @@ export class ColumnSummariser {
     if (text.length === 0) this.#empty++;
     else this.#values++;
     return true;
+  }
+
+  /** A declared word is a value only if it was quoted, which says nothing in a file that quotes every cell. */
+  #isNullWord(value: Value): boolean {
+    return typeof value === 'string' && (isNullWord(value) || this.#declaredNulls.includes(value));
   }
 
   #wantsSample(text: string): boolean {
@@ -203,7 +211,7 @@ function nullNotice({ nullWords }: ColumnSummary): string | null {
   const { count, first } = nullWords;
   return (
     `${JSON.stringify(first.text.trim())} in line ${first.line}${count === 1 ? '' : `, and ${count - 1} more like it,`} ` +
-    'is read as a text; if it stands for an empty cell, declare it in "nulls"'
+    'is read as a text; if it stands for an empty cell, declare it in "nulls", under the name of the field if it is quoted'
   );
 }
 

@@ -5,7 +5,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { nearestName } from '../../data/schema/spelling.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { CONDITION_FORM, type Condition, parseCondition } from '../dialects/condition.js';
-import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Dialect, meansNull, nullWords, PLAIN_DIALECT } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { tableError } from '../table-error.js';
 import { type ColumnMapping, fieldsByColumn } from './header.js';
@@ -115,7 +115,9 @@ export class RowFilter {
     const columns = [this.header.columnOf[f]!, this.header.debitOf[f]!].filter((column) => column >= 0);
     if (columns.length === 0 || columns.some((column) => cellErrors?.has(column))) return false;
     const written = columns.map((column) => cells[column]!.trim().normalize('NFC'));
-    const isEmpty = written.every((text) => text === '' || this.dialect.nulls.includes(text));
+    const isEmpty = written.every(
+      (text) => text === '' || meansNull(this.dialect, this.schema.fields[f]!.name, text),
+    );
     return (isEmpty && texts.includes('')) || written.some((text) => text !== '' && texts.includes(text));
   }
 
@@ -128,12 +130,14 @@ export class RowFilter {
     if (/[<>]/.test(operator))
       this.#refuse(`"${name}" is not a field, so it is compared as text, which has no order`);
     this.columns.push(column);
-    const meant = (text: string): string => (this.dialect.nulls.includes(text) ? '' : text);
+    const meant = (text: string): string => (nullWords(this.dialect).includes(text) ? '' : text);
     const texts = values.map(meant);
     const numbers = texts.map(withoutScale);
-    return ({ line, cells, typed, cellErrors }) => {
+    return ({ line, cells, typed, quoted, cellErrors }) => {
       if (cellErrors?.has(column)) this.#refuse(`"${name}" has no exact value in line ${line}`);
-      const text = meant(cells[column]!.trim().normalize('NFC'));
+      const written = cells[column]!.trim().normalize('NFC');
+      if (quoted?.[column]) return meets(written, operator, values);
+      const text = meant(written);
       return typed?.[column] ? meets(withoutScale(text), operator, numbers) : meets(text, operator, texts);
     };
   }

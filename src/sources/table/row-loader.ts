@@ -16,7 +16,7 @@ import { CellCache } from './cell-cache.js';
 import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
 import type { ColumnMapping } from './header.js';
 import { type PlainCellReader, plainCellReader } from './plain-cell.js';
-import { MAX_NUMBERED_ROWS, RowNumberer } from './row-numberer.js';
+import { MAX_NUMBERED_ROWS, RowNumberer, unreadableDuplicate } from './row-numberer.js';
 import { SignedAmount } from './signed-amount.js';
 import { SorterInput } from './sorter-input.js';
 
@@ -63,6 +63,7 @@ export class RowLoader {
   readonly #repeated = new RowCounter();
   /** The line of the first copy of each repeated row, by key. */
   readonly #repeats = new Map<string, number>();
+  readonly #unlike = new RowCounter();
   readonly #skipped = new RowCounter();
   readonly #otherPartition = new RowCounter();
   readonly #numberer: RowNumberer | null;
@@ -135,6 +136,11 @@ export class RowLoader {
         'row of another partition is',
         'rows of other partitions are',
         'passed over',
+      ),
+      ...this.#unlike.notice(
+        'row is',
+        'rows are',
+        'numbered as equal to another, from which only optional fields differ',
       ),
       ...this.#repeated.notice(
         'row repeats an earlier one',
@@ -230,11 +236,12 @@ export class RowLoader {
 
   #addNumbered(numberer: RowNumberer): void {
     const { numbered } = this.header;
-    for (const { line, values, unreadableLine } of numberer.end()) {
-      if (unreadableLine !== null) {
-        this.#refuse(line, unreadableDuplicate(unreadableLine));
+    for (const { line, values, fault, isUnlike } of numberer.end()) {
+      if (fault !== null) {
+        this.#refuse(line, fault);
         continue;
       }
+      if (isUnlike) this.#unlike.add(line);
       this.#columns[numbered]!.add(line, String(values[numbered]), values[numbered]!, true);
       if (!this.#skipsPartition(line, values)) this.#addRecord({ line, cells: [] }, values);
     }
@@ -363,7 +370,8 @@ export class RowLoader {
 
   /** Like `#valueOf`, but uses the column's cache if the value depends on the cell's text alone. */
   #cachedValueOf(field: number, row: SourceRow, at: { place: number }): Value {
-    const cache = row.typed?.[at.place] || row.cellErrors ? null : this.#caches[field];
+    const cache =
+      row.typed?.[at.place] || row.quoted?.[at.place] || row.cellErrors ? null : this.#caches[field];
     const text = row.cells[at.place]!;
     const known = cache?.get(text);
     if (known !== undefined) return known;
@@ -451,7 +459,6 @@ export class RowLoader {
   }
 }
 
-const unreadableDuplicate = (line: number): string => `line ${line} has the same key, and cannot be read`;
 const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} cells`);
 
 /**
@@ -474,7 +481,7 @@ const DOS_END = '\u001a';
 const RULER = /^[-=+*_ ]*$/;
 
 /** Counts the rows that have some property, and keeps the first line. */
-class RowCounter {
+export class RowCounter {
   #count = 0;
   #first = 0;
 

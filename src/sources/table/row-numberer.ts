@@ -12,18 +12,25 @@ interface HeldRow {
 
 /** A row whose `occurrence` field is filled in. */
 export interface NumberedRow extends HeldRow {
-  /** The line of a bad row that shares the rest of the key, which leaves the number unknown, or else null. */
-  readonly unreadableLine: number | null;
+  /** The reason why the row cannot have a number, or else null. */
+  readonly fault: string | null;
+  /** Whether it differs in an optional field from the row with the number before. */
+  readonly isUnlike: boolean;
 }
 
+/** Says that a row cannot be trusted, because a bad row has its key. */
+export const unreadableDuplicate = (line: number): string =>
+  `line ${line} has the same key, and cannot be read`;
+
 /**
- * Fills in a schema's `occurrence` field, like SQL's `ROW_NUMBER() OVER (PARTITION BY …)` over the rest of the
- * key. Rows are ordered by their values, so banks that hold the same rows in any order get the same records.
+ * Fills in a schema's `occurrence` field, which counts equal rows. Rows that share the rest of the key and differ in a
+ * required field are refused: if one were missing at a bank, the others would take each other's numbers there.
+ * Optional fields cannot tell rows apart, because some banks may not have them, so they only fix the order.
  */
 export class RowNumberer {
   readonly #groups = new Map<string, HeldRow[]>();
   readonly #unreadable = new Map<string, number>();
-  /** The fields to order by. Optional ones only break ties, because some banks may not have them. */
+  /** The fields outside the key, with the required ones first. */
   readonly #order: readonly number[];
   #size = 0;
 
@@ -57,13 +64,20 @@ export class RowNumberer {
   *end(): Generator<NumberedRow> {
     for (const [key, rows] of this.#groups) {
       this.#groups.delete(key);
-      const unreadableLine = this.#unreadable.get(key) ?? null;
       rows.sort((a, b) => this.#compare(a.values, b.values));
+      const fault = this.#faultOf(key, rows[0]!, rows.at(-1)!);
       for (const [i, { line, values }] of rows.entries()) {
         values[this.field] = BigInt(i + 1);
-        yield { line, values, unreadableLine };
+        yield { line, values, fault, isUnlike: i > 0 && this.#compare(rows[i - 1]!.values, values) !== 0 };
       }
     }
+  }
+
+  #faultOf(key: string, first: HeldRow, last: HeldRow): string | null {
+    if (this.#unreadable.has(key)) return unreadableDuplicate(this.#unreadable.get(key)!);
+    const field = this.schema.fields[this.#order.find((f) => first.values[f] !== last.values[f]) ?? -1];
+    if (!field || field.optional) return null;
+    return `lines ${first.line} and ${last.line} share a key and differ in "${field.name}"; only equal rows are numbered, so add it to the key`;
   }
 
   #compare(a: readonly Value[], b: readonly Value[]): number {

@@ -16,6 +16,7 @@ import { type BadRow, tableError } from '../table-error.js';
 import { BookBuilder } from './book-builder.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
+import { LayoutWatch } from './layout-watch.js';
 import { cellDialect, RowFilter } from './row-filter.js';
 import { isFillerRow, RowLoader } from './row-loader.js';
 import { SorterInput } from './sorter-input.js';
@@ -42,7 +43,7 @@ export interface ReadTable<S extends Schema = Schema> {
   readonly columns: readonly ColumnSummary[];
   /**
    * @internal Whether each row was read without regard to the others, so that adding or removing such rows changes
-   * only their own records. Bad, repeated and numbered rows rule this out, as do signs or a footer that are in doubt.
+   * only their own records. Bad, repeated and numbered rows rule this out, as do signs or a layout that are in doubt.
    */
   readonly hasIndependentRows: boolean;
   /** @internal The facts behind the notices, or null if a notice is about particular rows. */
@@ -67,6 +68,7 @@ export class TableLoader<S extends Schema = Schema> {
   readonly #header: ColumnMapping;
   readonly #rows: RowLoader;
   readonly #filter: RowFilter;
+  readonly #layout: LayoutWatch;
 
   constructor(
     private readonly schema: S,
@@ -78,6 +80,7 @@ export class TableLoader<S extends Schema = Schema> {
   ) {
     expectDialectFields(dialect, schema.fields);
     this.#header = matchHeader(schema, info.name, info.header, dialect, info.hint);
+    this.#layout = new LayoutWatch(info, dialect.delimiter);
     const target =
       destination === undefined || destination instanceof BookBuilder
         ? (destination ?? Dataset.builder(schema))
@@ -114,6 +117,7 @@ export class TableLoader<S extends Schema = Schema> {
 
   add(rows: Iterable<SourceRow>): void {
     for (const row of rows) {
+      if (this.#layout.passesOver(row)) continue;
       if (this.#filter.keeps(row)) this.#rows.add(row);
       else this.#rows.exclude(row);
       this.#expectGood();
@@ -128,7 +132,8 @@ export class TableLoader<S extends Schema = Schema> {
   end(): ReadTable<S> {
     this.#rows.checkTable();
     const dataset = this.#rows.endDataset();
-    const hasIndependentRows = this.#rows.areIndependent && this.#footerNotice().length === 0;
+    const hasIndependentRows =
+      this.#rows.areIndependent && this.#footerNotice().length === 0 && this.#layout.notices.length === 0;
     const findings = this.#findings(dataset.size);
     const { repeats, rulesOutThousands } = this.#rows;
     const { excluded } = this.#filter;
@@ -154,6 +159,7 @@ export class TableLoader<S extends Schema = Schema> {
       ...headerNotices(schema, this.#header),
       ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
       ...this.#filter.notices,
+      ...this.#layout.notices,
       ...ofRows,
       ...this.#footerNotice(),
       ...(size === 0 ? ['has no records'] : []),

@@ -15,6 +15,10 @@ describe('the help of check', () => {
     expect(defineSchema(JSON.parse(schema)).name).toBe('payments');
     const shown = [...CHECK_HELP.matchAll(/^ {2}"(\w+)": (.*?)(?: {2,}|$)/gm)];
     expect(shown.map(([, member]) => member).sort()).toEqual([...members].sort());
-    defineDialect(JSON.parse(`{ ${shown.map(([, member, value]) => `"${member}": ${value}`).join(', ')} }`));
+    const { fixedWidth, ...others } = Object.fromEntries(
+      shown.map(([, member, value]) => [member, JSON.parse(value!)]),
+    );
+    defineDialect({ fixedWidth });
+    defineDialect(others);
   });
 });

@@ -182,7 +182,7 @@ describe('account statements', () => {
     ['Amt is there twice', NEW.replace('<Ntry>', '$&<Amt>1</Amt>')],
     ['two currencies', bare('260301C1,NTRFX', 'C260302USD1,')],
     ['not in the currency', NEW.replace('KWD">34', 'USD">34')],
-    [':61: is not', MT.replace('1234,567', '1234.567')],
+    [':61: is not', MT.replace('1234,567', '1.234,567')],
     ['value date is not a date', bare('260231C1,NTRFX')],
     ['entry date is neither within', bare('2603010229C1,NTRFX')],
     ['MT942', MT.replace(':60F:', ':34F:')],

@@ -118,10 +118,12 @@ it('any series of exports gives the records and errors of whole reads', async ()
 
 it('finds changes in an export of several blocks, whose rows span lines', async () => {
   const read = exportsOf(schema);
-  const rows = rowsOf(5000, (k) => `"${'x'.repeat(220)}\n${k + 1},y"`);
+  const rows = rowsOf(5000, (k) => `"${'x'.repeat(220)}\n${k + 1} y"`);
   await read(fileOf(rows));
   const changed = rows.map((row, k) => (k % 500 === 0 ? `${k},new` : row)).slice(3);
   expect(await read(fileOf(changed))).toBe(true);
+  expect(await read(fileOf([...changed, '9000,"stray', '9001,quotes"'])), 'a notice is due').toBe(false);
+  await read(fileOf(changed));
   expect(await read(fileOf([...changed, '100,again']))).toBe(false);
 });
 

@@ -60,16 +60,12 @@ describe('an occurrence field', () => {
     });
   });
 
-  it('orders by required fields first, so that a bank without an optional one numbers alike', async () => {
-    expect((await read('ref,amount,note\nA,10,a\nA,9,z\n')).rows).toEqual(['A|1|z|9.00', 'A|2|a|10.00']);
+  it('numbers none of the rows of a key that differ in a required field', async () => {
+    expect((await read('ref,amount,note\nA,10,a\nA,9,z\nB,1,a\n')).rows).toEqual(['B|1|a|1.00']);
   });
 
   it('keeps every row, and does not depend on their order', () => {
-    const row = fc.tuple(
-      fc.constantFrom('A', 'B'),
-      fc.integer({ min: -1, max: 1 }),
-      fc.constantFrom('', 'x'),
-    );
+    const row = fc.tuple(fc.constantFrom('A,1', 'B,-1'), fc.constantFrom('', 'x'));
     const records = (rows: unknown[]) =>
       readCsv(numbered, new TextEncoder().encode(['ref,amount,note', ...rows].join('\n')), {
         file: 'a',

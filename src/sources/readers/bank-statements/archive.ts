@@ -1,10 +1,10 @@
 /** ZIP archives of bank statements, in which banks deliver one file for each day. */
 
 import { extname } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { LimitExceeded } from '../../sandbox/decoder.js';
 import { importOptional, sourceError } from '../../source-error.js';
-import { readWholeFile } from '../../source-file.js';
-import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
+import type { SourceBytes } from '../../source-file.js';
 import type { ZipMember } from '../zip.js';
 import type { BankStatement, Diagnostics } from './bank-statement.js';
 
@@ -38,11 +38,12 @@ const MAX_NAME_LENGTH = 200;
  * @throws `SourceError`
  */
 export async function listBankStatementFiles(
-  path: string,
+  archive: SourceBytes,
   format: BankStatementFormat | undefined,
   diagnostics: Diagnostics,
 ): Promise<{ format: BankStatementFormat; files: BankStatementFile[] }> {
-  const members = await listMembers(path);
+  const path = archive.name;
+  const members = await listMembers(archive);
   const { compare } = new Intl.Collator('en', { numeric: true });
   const files: BankStatementFile[] = [];
   let first: { format: BankStatementFormat; name: string } | undefined;
@@ -57,7 +58,7 @@ export async function listBankStatementFiles(
     first ??= { format: found, name };
     if (found !== first.format)
       sourceError('SOURCE_INVALID', path, `${first.name} and ${name} differ in format: pack them separately`);
-    files.push({ diagnostics: own, size: member.size, read: () => unpack(own.file, member) });
+    files.push({ diagnostics: own, size: member.size, read: () => buffer(unpack(own.file, member)) });
   }
   const endings = Object.keys(BANK_STATEMENT_FORMATS).join(', ');
   if (!first)
@@ -70,22 +71,20 @@ export async function listBankStatementFiles(
 }
 
 /** Lists the files of a ZIP archive. */
-export async function listMembers(path: string): Promise<ZipMember[]> {
+export async function listMembers(archive: SourceBytes): Promise<ZipMember[]> {
+  const path = archive.name;
   const { listZip } = await importOptional(path, 'yauzl', import('../zip.js'));
-  const bytes = readWholeFile(path, MAX_TABLE_BYTES);
-  const members = await listZip(bytes).catch((error) => failed(path, error));
+  const members = await listZip(archive).catch((error) => failed(path, error));
   return members.filter(({ name }) => !NO_CONTENT.test(name));
 }
 
-/** Returns the content of a member. */
-export async function unpack(file: string, member: ZipMember): Promise<Buffer> {
-  const chunks = [];
+/** Streams the content of a member. */
+export async function* unpack(file: string, member: ZipMember): AsyncGenerator<Buffer> {
   try {
-    for await (const chunk of member.chunks()) chunks.push(chunk);
+    yield* member.chunks();
   } catch (error) {
     failed(file, error);
   }
-  return Buffer.concat(chunks);
 }
 
 function failed(file: string, error: unknown): never {

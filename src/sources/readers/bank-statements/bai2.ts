@@ -1,8 +1,28 @@
-import { AMOUNT_SCALE, type BankStatement, type Booking, type Diagnostics } from './bank-statement.js';
-import { WHOLE_CURRENCY } from './mt940.js';
+import { decimalsOf } from '../../../data/schema/currency.js';
+import { nextTurn } from '../../../system/time.js';
+import { MAX_CELL_LENGTH } from '../../dialects/csv-parser.js';
+import type { Dialect } from '../../dialects/dialect.js';
+import { type ChunkedText, decodeText, redactNotice } from '../../encodings/decode-text.js';
+import { BATCH_ROWS, inBatches, type Source } from '../../source.js';
+import { SourceFile } from '../../source-file.js';
+import type { SourceRow } from '../../source-row.js';
+import { textOf } from '../csv/open.js';
+import {
+  AMOUNT_SCALE,
+  type BankStatement,
+  type Booking,
+  bankStatementTable,
+  Diagnostics,
+  entryRow,
+  lastBalances,
+} from './bank-statement.js';
 import { balanceDateOf } from './mt940-dates.js';
+import { joinTexts } from './mt940-entry-line.js';
 
 const REMEDY = 'ask the bank for a corrected file';
+const TEXTS = ['information'];
+/** The limit on the account records of a file, which stay in memory. */
+const MAX_ACCOUNTS = 250_000;
 
 /** A cursor over the fields of a BAI2 file, which follows continuation records. */
 class Records {
@@ -12,13 +32,13 @@ class Records {
   #rest: string | null = null;
   #next = '';
   #nextLine = 0;
-  readonly #lines: Iterator<RegExpMatchArray>;
+  readonly #lines: Iterator<string>;
 
   constructor(
-    text: string,
+    text: ChunkedText,
     readonly diagnostics: Diagnostics,
   ) {
-    this.#lines = text.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g);
+    this.#lines = linesOf(text);
     this.#advance();
   }
 
@@ -27,7 +47,7 @@ class Records {
     while (this.#next === '') {
       const { done, value } = this.#lines.next();
       if (done) return;
-      this.#next = value[1]!.trimEnd();
+      this.#next = value.trimEnd();
       this.#nextLine++;
     }
   }
@@ -68,10 +88,13 @@ class Records {
 
   /** Returns the remainder of the record and its continuations. */
   text(): string {
-    const parts = [this.#rest];
-    while (this.take('88')) parts.push(this.#rest);
+    let text = this.#rest ?? '';
+    while (this.take('88')) {
+      text = joinTexts(text, this.#rest!);
+      if (text.length > MAX_CELL_LENGTH) this.refuse(`a text is longer than ${MAX_CELL_LENGTH} characters`);
+    }
     this.#rest = null;
-    return parts.filter(Boolean).join(' ');
+    return text;
   }
 
   number(): bigint | null {
@@ -92,24 +115,94 @@ class Records {
   }
 }
 
+/** The statement of one account, whose entries its reader fills in. */
+type Account = BankStatement & { readonly entries: Booking[]; summed?: number };
+
+/** The entries of a part of a file, followed by its control total. */
+type Entries = Generator<{ readonly account: Account; readonly entry: Booking }, bigint>;
+
 /**
- * Parses a BAI2 file, and checks the control totals and counts of its accounts, its groups and itself.
+ * Streams a BAI2 file. It is read twice, so that no row is returned before all totals and balances are checked.
+ * @throws `BankStatementError`, `SourceError`, `TableError`
+ */
+export async function openBai2(path: string, dialect: Dialect | undefined): Promise<Source> {
+  const file = new SourceFile(path);
+  const decode = () => textOf(file, dialect?.encoding ?? null, decodeText);
+  function* rows(): Generator<SourceRow> {
+    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path)), []))
+      yield entryRow(account, entry, TEXTS);
+  }
+  try {
+    const text = decode();
+    const diagnostics = new Diagnostics(path);
+    const accounts = await sumAccounts(new Records(text, diagnostics));
+    const { header } = bankStatementTable(accounts, TEXTS, diagnostics);
+    return {
+      name: path,
+      header,
+      dialect,
+      notices: [...text.notices.map(redactNotice), ...diagnostics.notices],
+      balances: lastBalances(accounts),
+      batches: () => inBatches(rows()),
+      close: async () => file.close(),
+    };
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+/** Returns the statements of a file, each with one entry that has the sum of all. */
+async function sumAccounts(records: Records): Promise<Account[]> {
+  const accounts: Account[] = [];
+  const days = new Set<string>();
+  let count = 0;
+  for (const { account, entry } of readFile(records, accounts)) {
+    const [sum] = account.entries;
+    account.entries[0] = sum ? { ...sum, amount: sum.amount + entry.amount } : entry;
+    account.summed = (account.summed ?? 0) + 1;
+    if (++count % BATCH_ROWS === 0) await nextTurn();
+    if (sum) continue;
+    const day = `${account.day} ${account.opening.currency} ${account.account}`;
+    if (days.has(day))
+      records.diagnostics.note(
+        entry.line,
+        'an account is reported twice for one day, and both count: they may overlap',
+      );
+    days.add(day);
+  }
+  return accounts;
+}
+
+/**
+ * Parses a whole BAI2 file of an archive.
  * @throws `BankStatementError`
  */
 export function parseBai2(text: string, diagnostics: Diagnostics): BankStatement[] {
-  const records = new Records(text, diagnostics);
-  const bankStatements: BankStatement[] = [];
+  const accounts: Account[] = [];
+  for (const { account, entry } of readFile(new Records({ text }, diagnostics), accounts))
+    account.entries.push(entry);
+  return accounts;
+}
+
+function* linesOf({ text, more }: ChunkedText): Generator<string> {
+  for (let chunk: string | null = text; chunk !== null; chunk = more?.() ?? null)
+    for (const [whole, line] of chunk.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) if (whole !== '') yield line!;
+}
+
+/** Reads a file, and checks the control totals and counts of its accounts, its groups and itself. */
+function* readFile(records: Records, into: Account[]): Entries {
   records.expect('01');
   records.text();
   let total = 0n;
   let groups = 0;
-  for (; records.take('02'); groups++) total += readGroup(records, bankStatements);
+  for (; records.take('02'); groups++) total += yield* readGroup(records, into);
   checkTrailer(records, '99', 1, { 'control total': total, 'number of groups': groups });
   records.expectEnd();
-  return bankStatements;
+  return total;
 }
 
-function readGroup(records: Records, into: BankStatement[]): bigint {
+function* readGroup(records: Records, into: Account[]): Entries {
   const first = records.count;
   records.skip(2);
   if (records.field() !== '1')
@@ -120,14 +213,14 @@ function readGroup(records: Records, into: BankStatement[]): bigint {
   records.text();
   let total = 0n;
   let accounts = 0;
-  for (; records.take('03'); accounts++) total += readAccount(records, day, currency, into);
+  for (; records.take('03'); accounts++) total += yield* readAccount(records, day, currency, into);
   checkTrailer(records, '98', first, { 'control total': total, 'number of accounts': accounts });
   return total;
 }
 
-function readAccount(records: Records, day: bigint, groupCurrency: string, into: BankStatement[]): bigint {
+function* readAccount(records: Records, day: bigint, groupCurrency: string, into: Account[]): Entries {
   const { count: first, line } = records;
-  const account = records.field();
+  const name = records.field();
   const currency = records.field() || groupCurrency;
   if (!/^[A-Z]{3}$/.test(currency)) records.refuse('the currency is not three capital letters');
   const unit = 10n ** BigInt(AMOUNT_SCALE - decimalsOf(currency));
@@ -144,15 +237,19 @@ function readAccount(records: Records, day: bigint, groupCurrency: string, into:
     if (code === '010') opening.amount = amount * unit;
     if (code === '015') closing.amount = amount * unit;
   }
-  const entries: Booking[] = [];
+  const account = { id: String(day), account: name, number: 0, page: 0, day, opening, closing, entries: [] };
+  if (into.push(account) > MAX_ACCOUNTS)
+    records.diagnostics.refuse(
+      line,
+      `there are more than ${MAX_ACCOUNTS} accounts: export fewer days at a time`,
+    );
   while (records.take('16')) {
     const entry = readEntry(records, day);
     total += entry.amount;
     if (entry.code === '890') records.diagnostics.note(entry.line, 'a message of type 890 is left out');
-    else entries.push({ ...entry, amount: signOf(records, entry.code) * entry.amount * unit });
+    else yield { account, entry: { ...entry, amount: signOf(records, entry.code) * entry.amount * unit } };
   }
   checkTrailer(records, '49', first, { 'control total': total });
-  into.push({ id: String(day), account, number: 0, page: 0, day, opening, closing, entries });
   return total;
 }
 
@@ -180,13 +277,6 @@ function signOf(records: Records, code: string): bigint {
   return /^([4-6]\d|9[6-9])\d$/.test(code)
     ? -1n
     : records.refuse('the type code is neither a credit nor a debit');
-}
-
-/** Returns the decimals of a currency under ISO 4217. */
-function decimalsOf(currency: string): number {
-  if (WHOLE_CURRENCY.test(currency) || currency === 'UYI') return 0;
-  if (/CLF|UYW/.test(currency)) return 4;
-  return /BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency) ? 3 : 2;
 }
 
 /** Reads a funds type with its fields, and returns the value date if it has one. */

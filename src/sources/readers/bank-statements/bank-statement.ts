@@ -69,6 +69,8 @@ export interface BankStatement {
   readonly opening: Balance;
   readonly closing: Balance;
   readonly entries: readonly Booking[];
+  /** The number of entries, if `entries` has only their sum. */
+  readonly summed?: number;
 }
 
 /** Reports the errors and collects the notices of one file. */
@@ -143,26 +145,30 @@ export function bankStatementTable(
 ): { header: SourceRow; rows: SourceRow[] } {
   checkRepeats(bankStatements, diagnostics);
   checkBalances(bankStatements, diagnostics);
-  const all = bankStatements.flatMap(({ account, opening: { currency }, entries, member }) =>
-    entries.map((entry) => {
-      const { line, valueDate, ownerReference } = entry;
-      const reference = entry.bankReference || ownerReference || 'NONREF';
-      const cells = [
-        formatDecimal(entry.amount, AMOUNT_SCALE),
-        account,
-        currency,
-        formatDay(entry.booked),
-        valueDate === null ? '' : formatDay(valueDate),
-        String(entry.isReversal),
-        reference,
-        ownerReference,
-        entry.code,
-        ...texts.map((name) => entry.texts[name] ?? ''),
-      ];
-      return { line, cells, typed: TYPED, member };
-    }),
-  );
-  return { header: { line: 1, cells: [...COLUMNS, ...texts] }, rows: all };
+  const rows = bankStatements.flatMap((each) => each.entries.map((entry) => entryRow(each, entry, texts)));
+  return { header: { line: 1, cells: [...COLUMNS, ...texts] }, rows };
+}
+
+/** Converts an entry to a row of {@link bankStatementTable}. */
+export function entryRow(
+  { account, opening, member }: BankStatement,
+  entry: Booking,
+  texts: readonly string[],
+): SourceRow {
+  const { line, valueDate, ownerReference } = entry;
+  const cells = [
+    formatDecimal(entry.amount, AMOUNT_SCALE),
+    account,
+    opening.currency,
+    formatDay(entry.booked),
+    valueDate === null ? '' : formatDay(valueDate),
+    String(entry.isReversal),
+    entry.bankReference || ownerReference || 'NONREF',
+    ownerReference,
+    entry.code,
+    ...texts.map((name) => entry.texts[name] ?? ''),
+  ];
+  return { line, cells, typed: TYPED, member };
 }
 
 /** Returns the closing balance of each account's last statement, if that states one. */
@@ -189,7 +195,7 @@ function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagn
     else if (entries.reduce((sum, { amount }) => sum + amount, opening.amount) !== closing.amount)
       diagnostics.refuse(
         closing.line,
-        `the closing balance is not that of line ${opening.line} plus the entries (${entries.length}): one is missing or wrong, so export the statement again`,
+        `the closing balance is not that of line ${opening.line} plus the entries (${bankStatement.summed ?? entries.length}): one is missing or wrong, so export the statement again`,
         'SOURCE_BANK_STATEMENT_UNBALANCED',
       );
     // A report without balances or entries may state no currency, but still has its place in the sequence.
@@ -243,7 +249,10 @@ function checkRepeats(bankStatements: readonly BankStatement[], diagnostics: Dia
    */
   const current = new Map<string, number>();
   const origins = new Map<string, number>();
-  for (const [place, { id, account, opening, closing, entries, member }] of bankStatements.entries()) {
+  for (const [
+    place,
+    { id, account, opening, closing, entries, summed, member },
+  ] of bankStatements.entries()) {
     const accountKey = `${opening.currency} ${account}`;
     if (!opening.isInterim || !current.has(accountKey)) current.set(accountKey, place);
     const again = entries.filter(({ booked, amount, bankReference, ownerReference }) => {
@@ -257,7 +266,7 @@ function checkRepeats(bankStatements: readonly BankStatement[], diagnostics: Dia
       accountKey,
       opening.amount,
       closing.amount,
-      entries.length,
+      summed ?? entries.length,
       first.booked,
       first.bankReference,
     ].join('\n');

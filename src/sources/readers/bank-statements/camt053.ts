@@ -1,5 +1,6 @@
 import { parseDay } from '../../../data/schema/date.js';
 import { parseDecimal } from '../../../data/schema/value.js';
+import { timeZone } from '../../dialects/time-zone.js';
 import {
   AMOUNT_SCALE,
   type Balance,
@@ -95,6 +96,7 @@ class Section {
     private readonly diagnostics: Diagnostics,
     /** Matches the paths to keep, or is null to keep all. */
     private readonly kept: RegExp | null,
+    private readonly zone: string | null,
   ) {}
 
   add(path: string, text: string): void {
@@ -142,10 +144,17 @@ class Section {
     return /^[A-Z]{3}$/.test(currency) ? currency : this.refuse('Ccy is not a currency');
   }
 
-  /** Returns the date as the bank wrote it, ignoring any time zone, or null if it is missing or invalid. */
+  /** Returns the date of an element, or null if it is missing or invalid. */
   optionalDay(path: string): bigint | null {
-    const [day = ''] = /^.{10}(?=$|[TZ+-])/.exec(this.one(`${path}/Dt`, `${path}/DtTm`)) ?? [];
-    return parseDay(day);
+    return this.dayOf(this.one(`${path}/Dt`, `${path}/DtTm`));
+  }
+
+  /** Returns the written day of a date or time or, if it is an instant and a zone is declared, its day there. */
+  dayOf(text: string): bigint | null {
+    const written = parseDay(/^.{10}(?=$|[TZ+-])/.exec(text)?.[0] ?? '');
+    if (written === null || this.zone === null || !/T.*[Z+-]/.test(text)) return written;
+    const instant = Date.parse(text);
+    return Number.isNaN(instant) ? null : timeZone(this.zone).dayAt(instant);
   }
 
   /** Returns the date like `optionalDay`, but refuses an invalid one. */
@@ -195,6 +204,8 @@ export class CamtParser {
   constructor(
     public diagnostics: Diagnostics,
     private readonly splitsBatches: boolean,
+    /** The time zone in which an instant is dated. With null, the written day counts. */
+    private readonly zone: string | null,
   ) {}
 
   /**
@@ -217,7 +228,7 @@ export class CamtParser {
     const part = this.#parts.at(-1);
     if (currency !== undefined && part) part.add(`${path.slice(part.path.length + 1)}/@Ccy`, currency);
     if (PARTS.has(path))
-      this.#parts.push(new Section(path, line, this.diagnostics, KEPT_PATHS[name] ?? null));
+      this.#parts.push(new Section(path, line, this.diagnostics, KEPT_PATHS[name] ?? null, this.zone));
   }
 
   text(line: number, text: string): void {
@@ -345,6 +356,11 @@ export class CamtParser {
     const { diagnostics } = this;
     if (entry.day('BookgDt') === null)
       diagnostics.note(entry.line, 'an entry has no booking date, and is taken as booked on its value date');
+    if (this.zone === null && /(Z|\+00:00)$/.test(entry.one('BookgDt/DtTm')))
+      diagnostics.note(
+        entry.line,
+        'a booking time in UTC gives its day in UTC: declare the "zone" of the bank',
+      );
     const stated = entry.all('NtryDtls/Btch/NbOfTxs').reduce((sum, count) => sum + Number(count), 0);
     if (transactions.length <= 1) {
       if (stated > 1 && this.splitsBatches)
@@ -405,7 +421,7 @@ export class CamtParser {
       account,
       number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
       page: Number(page),
-      day: closes?.optionalDay('Dt') ?? parseDay(part.one('CreDtTm').slice(0, 10)),
+      day: closes?.optionalDay('Dt') ?? part.dayOf(part.one('CreDtTm')),
       opening,
       closing,
       entries: this.#entries,

@@ -18,8 +18,8 @@ export interface EntryLine {
   readonly details: string;
 }
 
-/** The pattern of an amount, which may be padded with zeros and may lack its comma. */
-export const AMOUNT = String.raw`\d{1,30}(?:,\d{0,14})?|,\d{1,14}`;
+/** The pattern of an amount, which may be padded with zeros and may lack its comma or have a point for it. */
+export const AMOUNT = String.raw`\d{1,30}(?:[,.]\d{0,14})?|[,.]\d{1,14}`;
 
 const GAP = ' {0,16}';
 /** Matches the value date, entry date, mark, funds code and amount. */
@@ -27,13 +27,13 @@ const HEAD = new RegExp(
   String.raw`^${GAP}(\d{6})${GAP}(?:(\d{4})${GAP})?(R?[CD])${GAP}(?:[A-Z]${GAP})?(${AMOUNT})(.*)$`,
   's',
 );
-/** The types that are recognised after a space or line break, where other letters could begin a name. */
-const CLEAR_TYPE = String.raw`[NFS](?:\d{3}|TRF|MSC|CHG|CHK|DDT|[A-Z0-9 ]{3}(?=NONREF))`;
+/** The types that are certain after a space or line break, where other letters could begin a name. */
+const CLEAR_TYPE = String.raw`[NFS](?:\d{3}|TRF|MSC|CHG|CHK|DDT|INT|DIV|CMZ|FEX|RTI|STO|SEC|LDP|BNK|[A-Z0-9 ]{3}(?=NONREF))`;
 /** Matches the type, or what shows that there is none: four spaces, `NONREF`, `//` or the end of the line. */
 const TYPE = new RegExp(
-  `^(?: {0,3}(?=NONREF|//|$)|([A-Z][A-Z0-9 ]{2}(?:[A-Z0-9 ]|$))| {1,3}(${CLEAR_TYPE})| {4})`,
+  `^(?: {0,3}(?=NONREF|//|$)|([A-Z][A-Z0-9 ]{2}(?:[A-Z0-9 ]|$))| {1,3}(?:(${CLEAR_TYPE})|([NFS][A-Z0-9]{3}))| {4})`,
 );
-const REST_OF_AMOUNT_AND_TYPE = new RegExp(String.raw`^[\d,]*${CLEAR_TYPE}`);
+const REST_OF_AMOUNT_AND_TYPE = new RegExp(String.raw`^[\d,.]*${CLEAR_TYPE}`);
 /** The most line breaks before the type: one after each subfield. */
 const MAX_BREAKS = 5;
 const REFERENCE_LENGTH = 16;
@@ -51,9 +51,14 @@ export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagn
       `:61: is not a day, perhaps another, C, D, RC or RD, an amount such as 12,50, and a type: ${REMEDY}`,
     );
   const [, valueDate = '', entryDate = '', mark = '', amount = '', rest = ''] = HEAD.exec(first) ?? refuse();
-  const [type, adjacent, spaced] = TYPE.exec(rest) ?? refuse();
-  const code = (adjacent ?? spaced ?? '').trim();
+  const [type, adjacent, spaced, unclear] = TYPE.exec(rest) ?? refuse();
+  const code = (adjacent ?? spaced ?? unclear ?? '').trim();
   if (code === '') diagnostics.note(line, 'an entry has no transaction type');
+  else if (unclear)
+    diagnostics.note(
+      line,
+      'a rare transaction type follows a space: if the entry has none, its reference has lost four characters',
+    );
   else if (!/^[NFS]/.test(code))
     diagnostics.note(
       line,

@@ -1,3 +1,4 @@
+import { decimalsOf } from '../../../data/schema/currency.js';
 import { parseDecimal } from '../../../data/schema/value.js';
 import {
   AMOUNT_SCALE,
@@ -14,13 +15,13 @@ import { fieldsOf, type MessageField, REMEDY } from './mt940-fields.js';
 export const MT940_TEXTS: readonly string[] = ['details', 'information'];
 
 const BALANCE = new RegExp(String.raw`^([CD]) *(\d{6}) *([A-Z]{3}) *(${AMOUNT})$`);
-/** The ISO 4217 currencies without a minor unit, in which an amount without a comma has only one meaning. */
-export const WHOLE_CURRENCY = /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/;
 
 /** An amount, and whether it was written with a decimal comma. */
 interface Amount {
   readonly amount: bigint;
   readonly hasComma: boolean;
+  /** Whether its point could separate thousands, as in `1.500`. */
+  readonly mayBeGrouped: boolean;
 }
 
 type DatedBalance = Balance & Amount & { readonly day: bigint | null };
@@ -103,6 +104,10 @@ function bankStatementOf(
     if (field.tag === '86' && texts)
       texts.information = joinTexts(texts.information ?? '', field.lines.join(''));
   }
+  // If all amounts are whole thousands, the statement balances in either reading.
+  const grouped = entries.find(({ mayBeGrouped }) => mayBeGrouped);
+  if (grouped && decimalsOf(opening.currency) < 3)
+    diagnostics.refuse(grouped.line, `the point in the amount may separate thousands: ${REMEDY}`);
   const id = fields.flatMap(({ tag, lines }) => (/^(28|6[02])/.test(tag) ? [lines[0]!.trim()] : [])).join();
   const sequence = fields.find(({ tag }) => tag.startsWith('28'))?.lines[0] ?? '';
   const [number = 0, page = 0] = sequence.split('/', 2).map(Number);
@@ -126,11 +131,12 @@ function balanceOf({ tag, line, lines }: MessageField, diagnostics: Diagnostics)
 }
 
 function amountOf(text: string, isDebit: boolean, line: number, diagnostics: Diagnostics): Amount {
-  const [whole = '', fraction] = text.split(',');
+  const [whole = '', fraction] = text.split(/[,.]/);
   const amount =
     parseDecimal(`${BigInt(whole)}.${fraction ?? ''}0`, AMOUNT_SCALE) ??
     diagnostics.refuse(line, `the amount has more than ${AMOUNT_SCALE} decimals, or is too large: ${REMEDY}`);
-  return { amount: isDebit ? -amount : amount, hasComma: fraction !== undefined };
+  const mayBeGrouped = /^0*[1-9]\d{0,2}\.\d{3}$/.test(text);
+  return { amount: isDebit ? -amount : amount, hasComma: fraction !== undefined, mayBeGrouped };
 }
 
 function entryOf(field: MessageField, period: Period, diagnostics: Diagnostics): Booking & Amount {
@@ -164,7 +170,7 @@ function checkWholeAmounts(bankStatements: readonly Mt940BankStatement[], diagno
   if (bankStatements.some(showsUnit)) return;
   for (const { opening, entries } of bankStatements) {
     const doubtful = entries.find((entry) => whole(entry) !== 0n);
-    if (doubtful && !WHOLE_CURRENCY.test(opening.currency))
+    if (doubtful && decimalsOf(opening.currency) > 0)
       diagnostics.refuse(
         doubtful.line,
         `the amount has no comma, and the balances do not show whether it is in whole units or cents: ${REMEDY}`,

@@ -6,7 +6,7 @@ import type { Encoding } from '../../encodings/encodings.js';
 import { expectSupportedOptions } from '../../options.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
 import { importOptional, sourceError } from '../../source-error.js';
-import { readWholeFile } from '../../source-file.js';
+import { readWholeFile, SourceFile } from '../../source-file.js';
 import { type TableError, tableError } from '../../table-error.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
 import {
@@ -21,7 +21,7 @@ import { MT940_TEXTS, parseMt940 } from './mt940.js';
 import { declaredLabel, ENCODING_REMEDY, xmlEncoding } from './xml-encoding.js';
 
 /**
- * The size limit for MT940 and BAI2, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
+ * The size limit for MT940 and for an archive of BAI2, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
  * becomes a much larger object in memory.
  */
 const MAX_MT940_BYTES = 2 ** 25;
@@ -56,7 +56,8 @@ export async function openBankStatements(
   format: BankStatementFormat,
   { dialect }: SourceOptions,
 ): Promise<Source> {
-  expectSupportedOptions(path, { dialect });
+  expectDialect(path, format, dialect);
+  if (format === 'bai2') return (await import('./bai2.js')).openBai2(path, dialect);
   const { maxBytes, read } = FORMATS[format];
   const diagnostics = new Diagnostics(path);
   const bytes = readWholeFile(path, maxBytes);
@@ -76,14 +77,24 @@ export async function openBankStatementArchive(
   named: BankStatementFormat | undefined,
   { dialect }: SourceOptions,
 ): Promise<Source> {
-  expectSupportedOptions(path, { dialect });
   const diagnostics = new Diagnostics(path);
-  const { format, files } = await listBankStatementFiles(path, named, diagnostics);
-  const { maxBytes, read } = FORMATS[format];
-  if (files.reduce((sum, { size }) => sum + size, 0) > maxBytes)
-    sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${maxBytes} bytes: pack fewer days`);
-  const { bankStatements, notices } = await read(files, dialect);
-  return sourceOf(format, { bankStatements: inSequence(bankStatements), notices }, diagnostics, dialect);
+  const archive = new SourceFile(path);
+  try {
+    const { format, files } = await listBankStatementFiles(archive, named, diagnostics);
+    expectDialect(path, format, dialect);
+    const { maxBytes, read } = FORMATS[format];
+    if (files.reduce((sum, { size }) => sum + size, 0) > maxBytes)
+      sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${maxBytes} bytes: pack fewer days`);
+    const { bankStatements, notices } = await read(files, dialect);
+    return sourceOf(format, { bankStatements: inSequence(bankStatements), notices }, diagnostics, dialect);
+  } finally {
+    archive.close();
+  }
+}
+
+function expectDialect(path: string, format: BankStatementFormat, dialect: Dialect | undefined): void {
+  if (format === 'camt053') expectSupportedOptions(path, { dialect }, 'encoding', 'batches');
+  else expectSupportedOptions(path, { dialect }, 'encoding');
 }
 
 function sourceOf(
@@ -139,7 +150,7 @@ async function readCamt(
   const bankStatements: BankStatement[][] = [];
   const first = files[0]!.diagnostics;
   const { SaxesParser } = await importOptional(first.file, 'saxes', import('saxes'));
-  const camt = new CamtParser(first, dialect?.splitBatches ?? false);
+  const camt = new CamtParser(first, dialect?.splitBatches ?? false, dialect?.zone ?? null);
   for (const { diagnostics, read } of files) {
     const text = xmlTextOf(await read(), dialect?.encoding ?? null, diagnostics);
     const label = declaredLabel(text) ?? 'utf-8';

@@ -12,11 +12,11 @@ export const BANK_STATEMENT_SCHEMAS: readonly string[] = [
 
 /**
  * Returns a built-in schema for bank statements, as JSON that you can change and pass to `parseSchema`. Amounts have
- * three decimals. Entries that would share a key are numbered, and a party without value dates or reversal
+ * three decimals. Equal entries are numbered, and a party without value dates or reversal
  * marks abstains on them.
  *
- * @param name `statement` has the fields that camt.053 and MT940 share, and identifies an entry by its reference.
- * `statement-by-amount` identifies it by its amount instead. `camt053` and `mt940` add the texts of one format as
+ * @param name `statement` has the fields that camt.053 and MT940 share, and identifies an entry by its reference
+ * and amount. `statement-by-amount` leaves out the reference. `camt053` and `mt940` add the texts of one format as
  * sensitive fields.
  * @throws `SCHEMA_INVALID` for another name
  * @category Formats
@@ -32,7 +32,8 @@ export function bankStatementSchema(name: string): Record<string, unknown> {
     account: { type: 'string' },
     currency: { type: 'string', maxLength: 3 },
     booked: { type: 'date' },
-    ...(isByAmount ? { amount } : { reference: { type: 'string' } }),
+    ...(!isByAmount && { reference: { type: 'string' } }),
+    amount,
     [occurrence]: { type: 'integer' },
   };
   const text = { type: 'string', optional: true, empty: 'abstain' };
@@ -43,7 +44,6 @@ export function bankStatementSchema(name: string): Record<string, unknown> {
   ]);
   const fields = {
     ...key,
-    amount,
     value_date: { type: 'date', optional: true, empty: 'abstain' },
     reversal: { type: 'boolean', optional: true, empty: 'abstain' },
     ...(own && { owner_reference: text, code: text, ...Object.fromEntries(own) }),

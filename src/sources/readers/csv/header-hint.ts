@@ -67,7 +67,7 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
   if (needed > 1 && widest.cells.length === 1)
     return DELIMITERS.some((delimiter) => widest.cells[0]!.includes(delimiter))
       ? 'its first line is one cell in quotes: export it again without quotes around whole lines'
-      : 'its first line has no delimiter that is known: columns of fixed width have to be separated first';
+      : 'its first line has no delimiter that is known: for columns of fixed width, declare "fixedWidth" in a dialect';
   // A row that contains a number is probably a record rather than a header.
   if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
   const delimiter =

@@ -31,8 +31,9 @@ export async function openCsv(
   }
 }
 
-function textOf(file: SourceBytes, declared: Encoding | null): TableText {
-  const whole = () => decodeTable(file.name, file.read(0, file.size), declared);
+/** Decodes a file in chunks of whole lines. */
+export function textOf(file: SourceBytes, declared: Encoding | null, decode = decodeTable): TableText {
+  const whole = () => decode(file.name, file.read(0, file.size), declared);
   const fits = file.size <= MAX_TABLE_BYTES;
   const encoding = declared ?? 'utf-8';
   if (encoding === 'utf-16' || encoding === 'utf-16le' || encoding === 'utf-16be')
@@ -48,7 +49,7 @@ function textOf(file: SourceBytes, declared: Encoding | null): TableText {
   if (file.size <= CHUNK_BYTES || (fits && encoding === 'utf-8' && !isAllUtf8(file))) return whole();
   const pieces = chunksOf(file);
   const { bytes } = pieces.next().value as Chunk;
-  const first = decodeTable(file.name, bytes, isUtf8(bytes) ? declared : encoding);
+  const first = decode(file.name, bytes, isUtf8(bytes) ? declared : encoding);
   const next = (): string | null => {
     const piece = pieces.next();
     return piece.done ? null : decodeChunk(file.name, piece.value, encoding);

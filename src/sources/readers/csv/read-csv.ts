@@ -2,9 +2,9 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { hasSensitive } from '../../../data/schema/redaction.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
-import { type Dialect, PLAIN_DIALECT } from '../../dialects/dialect.js';
+import { type Dialect, nullWords, PLAIN_DIALECT } from '../../dialects/dialect.js';
+import { expectApplicable } from '../../dialects/members.js';
 import { type ChunkedText, decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
-import { sourceError } from '../../source-error.js';
 import type { TableInfo } from '../../source-row.js';
 import { type ReadTable, TableLoader } from '../../table/table-loader.js';
 import { tableError } from '../../table-error.js';
@@ -34,7 +34,7 @@ export interface ReadCsvOptions {
  * Columns that match no field are ignored. An optional field without a column is null in every record. Rows
  * that contain only empty cells or ruled lines are skipped, and an exact repeat of a row counts once. Each of
  * these cases produces a notice. If the schema names an `occurrence` field that the table lacks, rows that
- * share the rest of the key are numbered instead, and all are kept.
+ * are equal are numbered instead, and all are kept.
  *
  * A row is bad if its width differs from the header's, a cell is invalid, the record is too long, or another
  * row with the same key differs or is bad. None of the conflicting rows for a key is kept, because the reader
@@ -87,8 +87,7 @@ export function csvTable(
   dialect: Dialect,
   schema?: Schema,
 ): TableInfo & { readonly rows: Generator<CsvRow> } {
-  if (dialect.fixedWidth)
-    sourceError('SOURCE_INVALID', file, '"fixedWidth" does not apply to CSV: use openSource');
+  expectApplicable(file, dialect, ['delimiters', 'encoding', 'layout']);
   const { text } = source;
   // Without a schema, any text may be sensitive.
   const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(redactNotice);
@@ -125,7 +124,12 @@ function* rowsOf(
   hinted: () => string | null,
 ): Generator<CsvRow> {
   try {
-    yield* parseCsv(text, dialect, dialect.skipLines, more);
+    yield* parseCsv(
+      text,
+      { ...dialect, listsQuoted: nullWords(dialect).length > 0 },
+      dialect.skipLines,
+      more,
+    );
   } catch (error) {
     if (!(error instanceof ConcordatError) || !error.code.startsWith('CSV_')) throw error;
     const detail = error.detail as CsvSyntaxError;

@@ -1,0 +1,62 @@
+import { columnKey } from '../../data/schema/normalise.js';
+import type { SourceRow, TableInfo } from '../source-row.js';
+import { tableError } from '../table-error.js';
+import { RowCounter } from './row-loader.js';
+
+/** Finds the rows of a file that parse, but are not one record each: repeated headers, and rows joined by stray quotes. */
+export class LayoutWatch {
+  readonly #columns: readonly string[];
+  /** The usual spellings of the columns' names, which rule out nearly every row at one look. */
+  readonly #spellings: ReadonlySet<string>;
+  readonly #headers = new RowCounter();
+  readonly #joined = new RowCounter();
+
+  constructor(
+    private readonly info: TableInfo,
+    private readonly delimiter: string,
+  ) {
+    const names = info.header.cells;
+    this.#columns = names.map(columnKey);
+    const spellings = names.flatMap((name) => [name, name.toUpperCase(), columnKey(name)]);
+    // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
+    this.#spellings = new Set(info.footer ? spellings : []);
+  }
+
+  /**
+   * Looks at a row, and returns whether it repeats the header.
+   * @throws `CSV_MALFORMED` if it has the header's names in another order
+   */
+  passesOver({ line, cells, spansLines }: SourceRow): boolean {
+    if (spansLines && this.#looksLikeRecords(cells)) this.#joined.add(line);
+    if (cells.length !== this.#columns.length || !this.#spellings.has(cells.at(-1)!)) return false;
+    // The byte-order mark of an appended file hides the quotes of its first cell from the parser.
+    const names = cells.map((cell) => columnKey(cell.replace(/^\ufeff(["']?)(.*)\1$/, '$2')));
+    if (!this.#columns.every((column) => names.includes(column))) return false;
+    if (names.some((name, c) => name !== this.#columns[c])) {
+      const reason = 'a second header has the columns in another order: export all rows with one header';
+      tableError({ code: 'CSV_MALFORMED', file: this.info.name, line, reason });
+    }
+    this.#headers.add(line);
+    return true;
+  }
+
+  get notices(): string[] {
+    const remedy = 'if these are stray quotes, correct them or declare "quote": null';
+    return [
+      ...this.#headers.notice(
+        'row that repeats the header is',
+        'rows that repeat the header are',
+        'passed over',
+      ),
+      ...this.#joined
+        .notice('row has', 'rows have', 'a quoted cell whose lines look like records')
+        .map((notice) => `${notice}; ${remedy}`),
+    ];
+  }
+
+  /** Returns whether several lines of a row would have enough cells for a record, without its quotes. */
+  #looksLikeRecords(cells: readonly string[]): boolean {
+    const lines = cells.join(this.delimiter).split(/[\r\n]+/);
+    return lines.filter((line) => line.split(this.delimiter).length >= this.#columns.length).length > 1;
+  }
+}
