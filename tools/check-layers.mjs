@@ -39,6 +39,7 @@ const REGISTRATIONS = [
   'node/bank/running-bank.ts',
   'node/bank/types.ts',
   'cli/program.ts',
+  'cli/commands/breaks.ts',
   'cli/commands/verify.ts',
   'cli/commands/receipt.ts',
   'node/index.ts',

@@ -61,7 +61,7 @@ export interface JobVerifier {
 
 /** Follows `--successors` up to an epoch, or to their end. Returns null without that option. */
 export function followSuccessors(
-  { flags, suite }: VerifyInput,
+  { flags, suite }: { readonly flags: Pick<VerifyFlags, 'successors'>; readonly suite: Suite },
   genesis: Manifest,
   epoch?: number,
 ): ConsortiumConfiguration | null {

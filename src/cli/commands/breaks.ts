@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { UnlockOptions } from '../../host/keys/keystore.js';
@@ -12,7 +12,13 @@ import { readJsonAs } from '../../node/ledger/files.js';
 import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
-import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
+import {
+  type Effect,
+  type JournalAction,
+  ledgerError,
+  peopleShape,
+  signedShape,
+} from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
@@ -30,7 +36,7 @@ interface BreaksFlags
   extends UnlockOptions,
     JsonFlag,
     Readonly<Record<'config' | 'key' | 'to', string>>,
-    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason', string>>> {
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'state', string>>> {
   readonly approve?: boolean;
   readonly minAge?: number;
   readonly by: number;
@@ -40,6 +46,8 @@ type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
 type Usage = readonly [name: string, argument?: string, meaning?: string];
 
 const BREAK_IDS = ['<id...>', 'ids of breaks, from `concordat breaks list`'] as const;
+/** The most matches that one search lists. */
+const MAX_FOUND = 100;
 
 /** `concordat breaks`: works on the break ledger, which follows the breaks of all epochs in a node's results. The node may keep running. */
 export function define(command: Command): void {
@@ -56,19 +64,30 @@ export function define(command: Command): void {
     });
   };
   const onLedger: typeof plain = (...args) =>
-    plain(...args).option('--config <file>', 'the node’s configuration', 'node.json');
+    plain(...args)
+      .option('--config <file>', 'the node’s configuration', 'node.json')
+      .addOption(
+        new Option(
+          '--state <folder>',
+          'instead: the folder of `match --state`, or a party’s folder in it',
+        ).conflicts('config'),
+      );
   const filtered: typeof plain = (...args) =>
     onLedger(...args)
       .addOption(choice('--status <status>', 'only breaks with this status', STATUSES))
       .option('--owner <name>', 'only breaks assigned to this person')
-      .option('--min-age <epochs>', 'only breaks at least this old', wholeNumber(1));
+      .option(
+        '--min-age <age>',
+        'only breaks at least this old, in epochs or, for matching, days',
+        wholeNumber(1),
+      );
   const asPerson: typeof plain = (...args) =>
     onLedger(...args)
       .requiredOption('--key <file>', 'your private key, from `concordat breaks person`')
       .option('--comment <text>', 'stored with your signature; never redacted');
   const asBank: typeof plain = (...args) => addUnlockOptions(onLedger(...args));
 
-  filtered(['list'], list, 'List the breaks that are not cleared or matched.');
+  filtered(['list'], list, 'List the breaks that are not cleared.');
   onLedger(
     ['show', '<id>', 'the id of a break, from `concordat breaks list`'],
     show,
@@ -86,8 +105,32 @@ export function define(command: Command): void {
   const withEffect: typeof plain = (...args) =>
     asPerson(...args).requiredOption('--reason <code>', 'a reason code of the schema');
   withEffect(['match', ...BREAK_IDS], match, 'Matching: propose one manual match of these breaks.');
-  withEffect(['unmatch', ...BREAK_IDS], unmatch, 'Matching: propose to reverse manual matches.');
-  withEffect(['write-off', ...BREAK_IDS], writeOff, 'Matching: propose to write off this bank’s rows.');
+  withEffect(['confirm', ...BREAK_IDS], proposing('match'), 'Matching: propose to confirm proposed matches.');
+  withEffect(
+    ['reject', ...BREAK_IDS],
+    proposing('rejection'),
+    'Matching: propose to reject proposed matches.',
+  );
+  withEffect(
+    ['write-off', ...BREAK_IDS],
+    proposing('write-off'),
+    'Matching: propose to write off this bank’s rows.',
+  );
+  onLedger(
+    ['matches', '[text]', 'a part of a reference, an amount or any other value that is not sensitive'],
+    matches,
+    'Matching: find matches, offsets and write-offs.',
+  );
+  withEffect(
+    ['unmatch', '<id...>', 'ids from `concordat breaks matches`, or of requested withdrawals'],
+    proposing('withdrawal'),
+    'Matching: propose to undo any of those.',
+  );
+  withEffect(
+    ['restart', '<bank...>', 'the names of counterparties'],
+    restart,
+    'Matching: propose to dissolve all matches with a bank.',
+  );
   filtered(
     ['export', '<file>', 'the file to write; its extension selects the format'],
     exportFile,
@@ -113,9 +156,16 @@ export function define(command: Command): void {
 }
 
 /** Opens the ledger. `asBank` unlocks the keystore and lends a function that signs with the bank's identity key. */
-async function open(flags: BreaksFlags) {
+async function open(
+  flags: BreaksFlags,
+): Promise<{ ledger: Ledger; asBank<T>(use: (sign: SignFunction) => T): Promise<T> }> {
   // The ledger's files contain the bank's records.
   process.umask(process.umask(0o027) | 0o027);
+  if (flags.state !== undefined) {
+    const { openPartyLedger } = await import('../../matching/cli/state-folder.js');
+    const { ledger, sign } = await openPartyLedger(flags.state);
+    return { ledger, asBank: async (use) => use(sign) };
+  }
   const config = readConfig(flags.config).orThrow();
   const suite = defaultSuite(await loadBls());
   const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
@@ -175,6 +225,7 @@ const list: Action = async (flags) => {
 const show: Action = async (flags, [id]) => {
   const { ledger } = await open(flags);
   const line = ledger.row(id!);
+  const totals = ledger.effects?.totalsOf(line);
   const acts = ledger.journal.work.get(line.id)?.actions ?? [];
   const others = line.together.filter((other) => other !== line.id).map((other) => ledger.row(other));
   printLines(flags, { ...line, acts }, [
@@ -182,7 +233,7 @@ const show: Action = async (flags, [id]) => {
     `Seen     ${ledger.unit}s ${line.first} to ${line.last}, age ${line.age}`,
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
-    ...(line.effect ? [`Amounts  ${ledger.effects?.totalsOf(line)}`] : []),
+    ...(totals ? [`Amounts  ${totals}`] : []),
     ...line.promises.map((each) => `Promise  ${promiseText(each)}`),
     ...acts.map((act) => `Signed   ${actionText(act, ledger.unit)}`),
   ]);
@@ -229,10 +280,28 @@ const resolve: Action = (flags, ids) => {
 
 const match: Action = (flags, [id, ...others]) =>
   signAsPerson(flags, [id!], 'propose', { reason: flags.reason, effect: 'match', with: others });
-const unmatch: Action = (flags, ids) =>
-  signAsPerson(flags, ids, 'propose', { reason: flags.reason, effect: 'reversal' });
-const writeOff: Action = (flags, ids) =>
-  signAsPerson(flags, ids, 'propose', { reason: flags.reason, effect: 'write-off' });
+const proposing =
+  (effect: Effect): Action =>
+  (flags, ids) =>
+    signAsPerson(flags, ids, 'propose', { reason: flags.reason, effect });
+const restart: Action = (flags, banks) =>
+  proposing('restart')(
+    flags,
+    banks.map((bank) => `${bank}/pair`),
+  );
+
+const matches: Action = async (flags, [text = '']) => {
+  const { ledger } = await open(flags);
+  const { found, total } =
+    ledger.effects?.search(text, MAX_FOUND) ?? usageError('only bilateral matching has matches');
+  printLines(flags, { version: 1, total, matches: found }, [
+    ...found.flatMap((line) => [
+      `${line.id}  ${line.class}, ${line.status}`,
+      ...sideTexts(line).map((side) => `  ${side}`),
+    ]),
+    total > found.length ? `These are the newest ${found.length} of ${total}.` : `${total} found.`,
+  ]);
+};
 
 const exportFile: Action = async (flags, [file]) => {
   const format =

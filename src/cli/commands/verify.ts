@@ -48,11 +48,14 @@ const OTHER_DOCUMENTS: readonly DocumentKind[] = [
 /** `concordat verify`: verifies a seal and its evidence, or another signed document, offline. */
 export function define(command: Command): void {
   command
-    .argument('<seal.json>', 'the seal of an epoch or period, or the document that an option below selects')
+    .argument(
+      '<seal.json>',
+      'the seal of an epoch, a pair’s result, or the document that an option below selects',
+    )
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that signed it')
     .option(
       '--successors <folder>',
-      'follow the reconfigurations in this folder, from the genesis manifest to that of the seal or audit log',
+      'follow the reconfigurations in this folder, from the genesis manifest to that of the document',
     )
     .option('--result <reconciled.csv>', 'also prove that this table is the sealed result')
     .option('--tree <tree.bin>', 'the tree of that table (default: next to it)')

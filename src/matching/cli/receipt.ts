@@ -7,17 +7,17 @@ import { wholeNumber } from '../../cli/options.js';
 import { type JsonFlag, printLines } from '../../cli/output.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { grouped } from '../../report/text/numbers.js';
 import { usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
-import { checkPeriodSeal } from '../core/period/seal.js';
-import { matchReceipt, matchReceiptDocument } from '../core/receipt.js';
+import { issueMatchReceipt } from '../core/receipt.js';
 import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
 import { describeMatchReceipt } from '../report/verified.js';
+import { manifestsFrom } from './verify.js';
 
 interface Flags extends JsonFlag {
   readonly match?: number;
@@ -35,7 +35,7 @@ export const MATCH_RECEIPTS = {
     .argParser(wholeNumber(1))
     .conflicts(['key', 'absent', 'node', 'oprfFrom', 'signers']),
   issue(folder: string, flags: Flags): Promise<void> | null {
-    if (flags.match !== undefined) return issueMatchReceipt(folder, flags.match, flags);
+    if (flags.match !== undefined) return writeReceipt(folder, flags.match, flags);
     if (!flags.key) usageError('give --key for a reconciled table, or --match for matched rows');
     if (existsSync(join(folder, PROOFS_FILE)))
       usageError(
@@ -51,35 +51,34 @@ export const MATCH_RECEIPTS = {
  * @param match the number of the match in `matched.csv`
  * @throws `InputOutputError`
  */
-async function issueMatchReceipt(folder: string, match: number, flags: Flags): Promise<void> {
-  // `concordat match` writes the seal and the manifest once, beside the parties' folders.
+async function writeReceipt(folder: string, match: number, flags: Flags): Promise<void> {
+  // `concordat match` writes the manifest once, beside the parties' folders.
   const locate = (name: string): string =>
     [join(folder, name), join(folder, '..', name)].find((file) => existsSync(file)) ?? join(folder, name);
   const { manifest: manifestFile = locate('manifest.json'), out } = flags;
-  const sealFile = locate('seal.json');
   const proofsFile = join(folder, PROOFS_FILE);
   if (!existsSync(proofsFile))
     usageError(`${folder} has no ${PROOFS_FILE}: give a party’s folder, which also has matched.csv`);
   expectFile(out);
-  expectNoInput(
-    dirname(out),
-    [basename(out)],
-    [manifestFile, sealFile, proofsFile, join(folder, 'matched.csv')],
-  );
+  expectNoInput(dirname(out), [basename(out)], [manifestFile, proofsFile, join(folder, 'matched.csv')]);
   const proofs = readInput(proofsFile, MAX_PROOFS_BYTES);
   const found = asVerification(proofsFile, () => findMatch(proofs, match));
   if (typeof found === 'number')
     return usageError(`--match: there is no match ${match}, because matched.csv has only ${grouped(found)}`);
   const manifestJson = readJson(manifestFile);
-  const sealJson = readJson(sealFile);
   const suite = await loadSuite();
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
-  const rules = asVerification(manifestFile, () => matchingRules(manifest.schema));
-  const seal = asVerification(sealFile, () => checkPeriodSeal(manifest, sealJson, suite));
+  // A node keeps its later manifests beside its first.
+  const successors = join(dirname(manifestFile), 'successors');
+  const isLater = !equalBytes(found.source.coSigned.result.consortiumId, manifest.consortiumId);
+  const manifests =
+    isLater && existsSync(successors)
+      ? manifestsFrom({ flags: { successors }, suite }, manifest)
+      : [manifest];
   const receipt = asVerification(proofsFile, () =>
-    matchReceiptDocument(manifest, seal, matchReceipt(rules, found.source, found.leaf)),
+    issueMatchReceipt(manifests, found.source, found.leaf, suite),
   );
-  const { json } = asVerification(proofsFile, () => describeMatchReceipt(manifest, receipt, suite));
+  const { json } = asVerification(proofsFile, () => describeMatchReceipt(manifests, receipt, suite));
   writeFile(out, jsonText(receipt));
   const names = receipt.parties.map(({ name }) => name).join(' and ');
   printLines(flags, { ...json, file: out }, [

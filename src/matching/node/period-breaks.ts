@@ -1,12 +1,14 @@
 /**
  * Bilateral matching in the break ledger. A node writes its open items after each period, and the ledger tracks them
- * like the breaks of an epoch. A resolution may then have an effect: a manual match, its reversal, or a write-off.
+ * like the breaks of an epoch. A resolution may then have an effect: it becomes an approval for the book.
  */
 
 import * as v from 'valibot';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
-import { formatValue, type Value } from '../../data/schema/value.js';
 import {
   type BreakObservation,
   hex32,
@@ -15,18 +17,12 @@ import {
   sha256Hex,
 } from '../../node/ledger/observations.js';
 import type { Effect } from '../../node/ledger/statements.js';
-import { totalOf } from '../core/balance-proof.js';
-import {
-  type ApprovedAction,
-  actionRows,
-  exactJson,
-  type ItemBreak,
-  type OpenItems,
-  parseExactJson,
-  rowText,
-} from '../core/open-items.js';
-import { sharedRow, sideOf } from '../core/rows.js';
+import type { Book } from '../core/book/book.js';
+import type { Approval, ItemBreak, RowsOfPair } from '../core/book/types.js';
+import { type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';
+import { actionRows, rowText, sharedRow, sideOf } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
+import { matchGroup, obstacleToMatch, shownValue } from '../report/decisions.js';
 
 /** The one file from which the ledger reads a period's breaks. */
 export const PERIOD_BREAKS_FILE = 'open-items.json';
@@ -35,22 +31,31 @@ export const PERIOD_BREAKS_FILE = 'open-items.json';
 const MAX_LISTED_BYTES = 2 ** 25;
 
 /**
- * The shape of {@link PERIOD_BREAKS_FILE}. `done` lists the digests of the proposals that have taken effect, and
- * `unlisted` counts the breaks that did not fit.
+ * The shape of {@link PERIOD_BREAKS_FILE}. `done` lists the digests of the proposals that the book is done with,
+ * `results` has the co-signed results in hexadecimal, and `unlisted` counts the breaks that did not fit.
  */
 export const periodBreaksShape = v.object({
   version: v.literal(1),
   period: naturalNumber,
-  done: v.array(hex32),
+  day: v.pipe(v.number(), v.safeInteger()),
+  consortiumId: hex32,
+  results: v.array(v.string()),
+  done: v.array(v.string()),
   unlisted: naturalNumber,
   breaks: v.array(observationShape),
 });
 
 /** The rows of a break, in this bank's orientation and with their sensitive values. */
-type BreakRows = Pick<ItemBreak, 'counterparty' | 'ours' | 'theirs'>;
+interface BreakRows extends RowsOfPair, Pick<ItemBreak, 'match'> {}
 
-const shownValue = ({ fields }: MatchingRules, row: SharedRow, field: number): string =>
-  redactValue(fields[field], formatValue(fields[field]!, row[field] as Value));
+/** Anything that a resolution can concern, before it is described. */
+export type Listed = Omit<ItemBreak, 'kind'> & { readonly kind: BreakObservation['class'] };
+
+const encodeRows = (rows: BreakRows): string =>
+  JSON.stringify(rows, (_, each) => (typeof each === 'bigint' ? { $: String(each) } : each));
+
+const decodeRows = (text: string): BreakRows =>
+  JSON.parse(text, (_, each) => (typeof each?.$ === 'string' ? BigInt(each.$) : each));
 
 /** Describes a row by the fields that it has filled, with those that differ first. */
 function shownRow(rules: MatchingRules, row: SharedRow, differences: readonly number[]): string {
@@ -60,15 +65,16 @@ function shownRow(rules: MatchingRules, row: SharedRow, differences: readonly nu
     .join(', ');
 }
 
-function observe(
-  { rules, bank }: OpenItems,
-  { kind, counterparty, ours, theirs, differences, since }: Listed,
+/** Describes rows as the ledger tracks them. */
+export function observe(
+  { rules, bank }: Pick<Book, 'rules' | 'bank'>,
+  { kind, counterparty, ours, theirs, differences, since, match }: Listed,
   identity: string,
 ): BreakObservation {
   const other = redactValue(rules.fields[rules.counterparty ?? -1], counterparty);
-  const row = ours[0]?.values ?? theirs[0]!;
-  const summary = [rules.date, rules.amount, rules.currency, ours[0] ? rules.id : null].flatMap((field) =>
-    field === null ? [] : shownValue(rules, row, field),
+  const row = ours[0]?.values ?? theirs[0];
+  const summary = [rules.date, rules.amount, rules.currency, ...(ours[0] ? rules.id : [])].flatMap((field) =>
+    field === null || !row || row[field] === null ? [] : shownValue(rules, row, field),
   );
   const sideWith = (name: string) => (values: SharedRow) => ({
     banks: [name],
@@ -84,18 +90,16 @@ function observe(
       facts: sha256Hex(JSON.stringify([counterparty, own, theirs.map(rowText)])),
       key: identity,
       own: null,
-      rows: exactJson({ counterparty, ours, theirs } satisfies BreakRows),
-      first: since,
+      rows: encodeRows({ counterparty, ours, theirs, ...(match && { match }) }),
+      day: since,
     },
-    key: `${other}: ${summary.join(', ')}`,
-    field: differences.map((field) => rules.fields[field]!.name).join(', ') || holders,
+    key: row ? `${other}: ${summary.join(', ')}` : other,
+    field:
+      differences.map((field) => rules.fields[field]!.name).join(', ') || (row ? holders : '(all matches)'),
     class: kind,
     sides: [...ours.map(({ values }) => values).map(sideWith(bank)), ...theirs.map(sideWith(other))],
   };
 }
-
-/** A break or a manual match, before it is described. */
-type Listed = Omit<ItemBreak, 'kind'> & { readonly kind: BreakObservation['class'] };
 
 /**
  * Orders a counterparty's breaks for a file that may not hold them all. Those with a row of this bank come first, so
@@ -104,27 +108,35 @@ type Listed = Omit<ItemBreak, 'kind'> & { readonly kind: BreakObservation['class
 const byPriority = (a: Listed, b: Listed): number =>
   Number(b.ours.length > 0) - Number(a.ours.length > 0) || a.since - b.since;
 
+/** A book at the time when a folder of results is written. */
+export interface ReportedBook {
+  readonly book: Book;
+  readonly manifest: Manifest;
+  /** The number of the folder, from 1. */
+  readonly period: number;
+  readonly day: number;
+  /** The results since the folder before. */
+  readonly results: readonly CoSignedResult[];
+}
+
 /**
- * Returns the files that the ledger needs in a period's folder, by name. Call it after the period's results have been
- * applied to `items`. The files hold sensitive values, and are never served over HTTP.
- * @param members the names of the consortium's banks
+ * Returns the files that the ledger needs in a period's folder, by name. They hold sensitive values, and are never
+ * served over HTTP.
  * @param maxBytes the most bytes for breaks. Each counterparty may use an equal share of what the smaller ones leave.
  */
 export function periodLedgerFiles(
-  items: OpenItems,
-  period: number,
-  members: readonly string[],
+  { book, manifest, period, day, results }: ReportedBook,
   maxBytes = MAX_LISTED_BYTES,
 ): Map<string, string> {
-  const all: Listed[] = [
-    ...items.breaks(members),
-    ...items.manualMatches.map(
-      (each): Listed => ({ ...each, kind: 'manual-match', differences: [], since: each.period }),
-    ),
-  ];
+  const members = manifest.banks.map(({ id }) => id);
+  const all: Listed[] = book.breaks(members);
+  const days = new Map(all.flatMap(({ ours, since }) => ours.map(({ id }) => [id, since])));
+  for (const each of book.proposals())
+    if (members.includes(each.counterparty))
+      all.push({ ...each, kind: 'proposal', since: days.get(each.ours[0]!.id)! });
   const groups = new Map(members.map((member): [string, Listed[]] => [member, []]));
   // This bank's own name collects the rows that face a non-member.
-  for (const each of all) (groups.get(each.counterparty) ?? groups.get(items.bank)!).push(each);
+  for (const each of all) (groups.get(each.counterparty) ?? groups.get(book.bank)!).push(each);
   const counts = new Map<string, number>();
   const texts: string[] = [];
   let left = maxBytes;
@@ -133,7 +145,7 @@ export function periodLedgerFiles(
     for (const each of group.sort(byPriority)) {
       const name = nameOf(each);
       counts.set(name, (counts.get(name) ?? 0) + 1);
-      const text = JSON.stringify(observe(items, each, sha256Hex(`${name}${counts.get(name)}`)));
+      const text = JSON.stringify(observe(book, each, sha256Hex(`${name}${counts.get(name)}`)));
       if (left - Buffer.byteLength(text) < leftForOthers) break;
       left -= Buffer.byteLength(text);
       texts.push(text);
@@ -142,23 +154,26 @@ export function periodLedgerFiles(
   const head = JSON.stringify({
     version: 1,
     period,
-    done: [...items.done],
+    day,
+    consortiumId: toHex(manifest.consortiumId),
+    results: results.map((each) => toHex(encode(coSignedResultCodec, each))),
+    done: book.spentApprovals(),
     unlisted: all.length - texts.length,
   });
   return new Map([[PERIOD_BREAKS_FILE, `${head.slice(0, -1)},"breaks":[${texts.join(',')}]}\n`]]);
 }
 
 /** Names a break by this bank's first row. The counterparty's rows have no ids here, so equal ones share a name. */
-function nameOf({ kind, counterparty, ours, theirs, since }: Listed): string {
-  if (kind === 'manual-match') return JSON.stringify([since, ours[0]!.id]);
-  return JSON.stringify([kind === 'changed', ours[0]?.id ?? [counterparty, theirs.map(rowText)]]);
+function nameOf({ kind, counterparty, ours, theirs, match }: Listed): string {
+  if (match) return JSON.stringify([counterparty, match.period, match.leaf]);
+  return JSON.stringify([kind === 'proposal', ours[0]?.id ?? [counterparty, theirs.map(rowText)]]);
 }
 
 /** Returns the rows of breaks that have one counterparty. */
 export function rowsOf(breaks: readonly BreakObservation[]): BreakRows {
-  const all = breaks.map(({ secret }) => parseExactJson(secret.rows!) as BreakRows);
+  const all = breaks.map(({ secret }) => decodeRows(secret.rows!));
   return {
-    counterparty: all[0]!.counterparty,
+    ...all[0]!,
     ours: all.flatMap(({ ours }) => ours),
     theirs: all.flatMap(({ theirs }) => theirs),
   };
@@ -166,14 +181,18 @@ export function rowsOf(breaks: readonly BreakObservation[]): BreakRows {
 
 const MATCHABLE: readonly string[] = ['with-differences', 'ambiguous', 'unpaired', 'unconfirmed'];
 
+/** The classes that each effect can concern. */
+const CLASSES: Record<Effect, readonly string[]> = {
+  match: [...MATCHABLE, 'proposal'],
+  rejection: ['proposal'],
+  withdrawal: ['match', 'offset', 'written-off', 'withdrawal-requested'],
+  'write-off': [...MATCHABLE, 'outside'],
+  restart: ['pair'],
+};
+
 /** Returns a text that breaks share if they can be in one manual match, or null if this one cannot be in any. */
 export function matchGroupOf(rules: MatchingRules, observation: BreakObservation): string | null {
-  if (!MATCHABLE.includes(observation.class)) return null;
-  const { counterparty, ours, theirs } = rowsOf([observation]);
-  const groups = [...ours.map(({ values }) => values), ...theirs].map((row) =>
-    rowText([counterparty, row[rules.account ?? -1] ?? null, row[rules.currency ?? -1] ?? null]),
-  );
-  return new Set(groups).size === 1 ? groups[0]! : null;
+  return MATCHABLE.includes(observation.class) ? matchGroup(rules, rowsOf([observation])) : null;
 }
 
 /** Returns the reason why these breaks cannot have an effect, or null if they can. It quotes no value. */
@@ -182,43 +201,36 @@ export function obstacleTo(
   effect: Effect,
   breaks: readonly BreakObservation[],
 ): string | null {
-  const { ours, theirs } = rowsOf(breaks);
-  if (effect === 'match') {
-    const unfit = breaks.find((each) => !MATCHABLE.includes(each.class));
-    if (unfit) return `a break of the class ${unfit.class} cannot be matched`;
-    const groups = new Set(breaks.map((each) => matchGroupOf(rules, each)));
-    if (groups.size > 1 || groups.has(null))
-      return 'the rows of a match must have one counterparty, account and currency';
-    return ours.length > 0 && theirs.length > 0 ? null : 'a match needs at least one row of each bank';
-  }
-  if (breaks.length > 1) return `a ${effect} concerns one break`;
-  const isMatch = breaks[0]!.class === 'manual-match';
-  if (effect === 'reversal') return isMatch ? null : 'only a manual match can be reversed';
-  if (isMatch) return 'the rows are matched: reverse the match first';
-  return ours.length > 0 ? null : 'only the bank that booked a row can write it off';
-}
-
-/** Returns the manual action for breaks. Both banks get the same one if they have chosen the same rows. */
-export function manualActionOf(
-  rules: MatchingRules,
-  bank: string,
-  type: 'match' | 'reversal',
-  breaks: readonly BreakObservation[],
-): Omit<ApprovedAction, 'id'> {
+  const unfit = breaks.find((each) => !CLASSES[effect].includes(each.class));
+  if (unfit) return `a ${effect} does not apply to the class ${unfit.class}`;
   const rows = rowsOf(breaks);
-  const { counterparty } = rows;
-  return { counterparty, action: { type, ...actionRows(rules, sideOf(bank, counterparty), rows) } };
+  if (breaks.length > 1) {
+    if (effect !== 'match') return `a ${effect} concerns one break`;
+    // The rows of a proposal are in other breaks too, and could be named twice.
+    if (breaks.some((each) => each.class === 'proposal')) return 'a proposal is confirmed on its own';
+    if (breaks.some((each) => rowsOf([each]).counterparty !== rows.counterparty))
+      return 'the rows of a match must have one counterparty';
+  }
+  if (effect === 'match') return obstacleToMatch(rules, rows);
+  return effect === 'write-off' && rows.ours.length === 0
+    ? 'only the bank that booked a row can write it off'
+    : null;
 }
 
-/** Describes the total amount of each bank's rows in some breaks. */
-export function totalsText(rules: MatchingRules, breaks: readonly BreakObservation[]): string {
-  const { ours, theirs } = rowsOf(breaks);
-  const field = rules.fields[rules.amount]!;
-  const own = totalOf(
-    rules,
-    ours.map(({ values }) => values),
-  ).amount;
-  const other = totalOf(rules, theirs).amount;
-  const shown = (amount: bigint) => redactValue(field, formatValue(field, amount));
-  return `ours ${shown(own)}, theirs ${shown(other)}, difference ${shown(own - other)}`;
+/** Returns the approval for an effect. Two banks that have chosen the same rows for a match get the same one. */
+export function approvalOf(
+  { rules, bank }: Pick<Book, 'rules' | 'bank'>,
+  id: string,
+  effect: Effect,
+  rows: BreakRows,
+): Approval {
+  const { counterparty, ours, match } = rows;
+  if (effect === 'restart') return { id, counterparty, type: 'restart' };
+  if (effect === 'write-off') return { id, counterparty, type: 'write-off', ours };
+  if (effect === 'withdrawal')
+    return match
+      ? { id, counterparty, type: 'unmatch', ...match }
+      : { id, counterparty, type: 'reopen', clearing: ours[0]!.id };
+  const type = effect === 'match' ? 'match' : 'reject';
+  return { id, counterparty, type, rows: actionRows(rules, sideOf(bank, counterparty), rows) };
 }

@@ -1,7 +1,11 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
-import { epochFolders, readJsonAs } from '../../node/ledger/files.js';
+import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { LedgerOptions } from '../../node/ledger/contract.js';
+import { epochFolders, parseJsonAs } from '../../node/ledger/files.js';
 import {
   type BreakRow,
   breaksOf,
@@ -9,25 +13,53 @@ import {
   type Proposal,
   type ResolutionEffects,
 } from '../../node/ledger/ledger.js';
+import { sha256Hex, type TrackedBreak } from '../../node/ledger/observations.js';
 import { EFFECTS, type Effect, type JournalAction, ledgerError } from '../../node/ledger/statements.js';
 import { compareKeyText } from '../../report/model/break-order.js';
 import { existsSync } from '../../system/files.js';
-import { readInput, readJson } from '../../system/input.js';
-import type { Approvals } from '../core/open-items.js';
-import { checkPeriodSeal } from '../core/period/seal.js';
+import { readInput } from '../../system/input.js';
+import { Book } from '../core/book/book.js';
+import type { Approval, Revocation } from '../core/book/types.js';
+import { checkSigners } from '../core/pair/document.js';
+import { coSignedResultCodec, type PairResult, pairResultDigest } from '../core/pair/result.js';
+import { type Closing, searchClosings, totalsText } from '../report/decisions.js';
+import { SqliteBookStore } from './book-store.js';
 import {
-  manualActionOf,
+  approvalOf,
+  type Listed,
   matchGroupOf,
+  observe,
   obstacleTo,
   PERIOD_BREAKS_FILE,
   periodBreaksShape,
   rowsOf,
-  totalsText,
 } from './period-breaks.js';
+import { bookFile } from './store.js';
+
+/** A folder of results that the ledger has read. */
+interface ReadPeriod {
+  readonly folder: string;
+  /** The digest by which statements name it. */
+  readonly root: string;
+  readonly day: number;
+  readonly manifest: Manifest;
+}
+
+/** The id of something that stands: `BANK/PERIOD/LEAF` for a match, `BANK/own-…` for a clearing, or `BANK/pair`. */
+const STANDING_ID = /^(.+)\/(?:(\d+)\/(\d+)|own-[\da-f]{16}|pair)$/;
+
+function readPeriod(folder: string) {
+  const file = join(folder, PERIOD_BREAKS_FILE);
+  const text = new TextDecoder().decode(readInput(file));
+  return { ...parseJsonAs(periodBreaksShape, text, file), root: sha256Hex(text) };
+}
 
 const refusePromise = (): never => ledgerError('bilateral matching has no promises');
 
-/** The ledger of bilateral matching. Periods take the place of epochs, and a resolution can have an effect. */
+/**
+ * The ledger of bilateral matching. The bank's folders of results take the place of epochs, and a resolution can have an
+ * effect. Matches are too many to list in each folder, so the ledger looks them up in the book, which it never changes.
+ */
 export class PeriodLedger extends Ledger implements ResolutionEffects {
   readonly unit = 'period';
   readonly wording: Ledger['wording'] = {
@@ -35,18 +67,52 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     remedy: 'Effect',
     propose: 'Explain only',
     unusedFilters: ['promised'],
+    ageUnit: 'days',
     whyUnlisted: 'there are too many (see breaks.csv)',
     unlisted: (count) => (count === 0 ? '' : `, and ${count} more only in breaks.csv`),
   };
   override readonly effects = this;
   readonly promise: Ledger['promise'] = refusePromise;
   readonly adopt: Ledger['adopt'] = refusePromise;
-  private readonly rules = matchingRules(this.manifest.schema);
-  /** The folders of matching periods, and the digests by which statements name their seals. */
-  readonly #periods = new Map<number, { readonly folder: string; readonly root: string }>();
-  /** The digests of the proposals that have taken effect. */
-  #done: ReadonlySet<string> = new Set();
+  readonly #periods = new Map<number, ReadPeriod>();
+  /** The digests of the proposals that any folder lists as done, so that a restored book does not get them again. */
+  readonly #done = new Set<string>();
+  /** The matches, clearings and pairs that have been looked up since the last folder. */
+  readonly #standing = new Map<string, TrackedBreak>();
   #proposals: { readonly stamp: string; readonly byBreak: ReadonlyMap<string, Proposal> } | undefined;
+
+  /** @param openBook returns the book, if this process has it open */
+  constructor(
+    options: LedgerOptions,
+    private readonly openBook?: () => Book,
+  ) {
+    super(options);
+  }
+
+  override get manifest(): Manifest {
+    return this.options.manifestAt(Number.POSITIVE_INFINITY);
+  }
+
+  /** The rules of the last folder, which its rows follow. */
+  private get rules(): MatchingRules {
+    return matchingRules((this.#periods.get(this.epoch)?.manifest ?? this.manifest).schema);
+  }
+
+  get #manifests(): Manifest[] {
+    const manifests = [this.options.manifestAt(0)];
+    for (;;) {
+      const next = this.options.manifestAt(manifests.length);
+      if (equalBytes(next.consortiumId, manifests.at(-1)!.consortiumId)) return manifests;
+      manifests.push(next);
+    }
+  }
+
+  /** Leaves out the manifests before the folder's own, so that a retired key cannot sign a policy. */
+  protected override manifestsAfter(period: number): Manifest[] {
+    const manifests = this.#manifests;
+    const { consortiumId } = this.#periods.get(period)?.manifest ?? manifests[0]!;
+    return manifests.slice(manifests.findIndex((each) => equalBytes(each.consortiumId, consortiumId)));
+  }
 
   promises() {
     return [];
@@ -57,21 +123,16 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   }
 
   #addPeriod(folder: string): void {
-    const { period, done, unlisted, breaks } = readJsonAs(
-      periodBreaksShape,
-      join(folder, PERIOD_BREAKS_FILE),
-    );
+    const { period, day, consortiumId, root, done, unlisted, breaks } = readPeriod(folder);
     if (period <= this.epoch) ledgerError('its period is out of order');
     this.ownSecret();
-    // A period in which no pair of this bank was confirmed may have no seal.
-    const sealFile = join(folder, 'seal.json');
-    const root = createHash('sha256')
-      .update(existsSync(sealFile) ? readInput(sealFile) : '')
-      .digest('hex');
-    const { manifest } = this;
+    const manifest =
+      this.#manifests.find((each) => toHex(each.consortiumId) === consortiumId) ??
+      ledgerError('it is of another consortium');
     this.track(manifest, { epoch: period, inputs: [...manifest.banks.keys()] }, breaks);
-    this.#periods.set(period, { folder, root });
-    this.#done = new Set(done);
+    this.#periods.set(period, { folder, root, day, manifest });
+    for (const digest of done) this.#done.add(digest);
+    this.#standing.clear();
     this.unnamed = unlisted;
     this.epoch = period;
   }
@@ -80,22 +141,130 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     return this.#periods.get(period)?.root;
   }
 
+  /** Verifies the co-signed results, and that each follows the one before it in its pair's chain. */
   protected verifySeals() {
+    const manifests = this.#manifests;
+    const latest = new Map<string, PairResult>();
     let seals = 0;
-    for (const [period, { folder }] of this.#periods) {
-      const file = join(folder, 'seal.json');
-      if (!existsSync(file)) continue;
-      if (checkPeriodSeal(this.manifest, readJson(file), this.options.suite).period !== period)
-        ledgerError(`${file} is the seal of another period`);
-      seals++;
+    for (const { folder } of this.#periods.values())
+      for (const text of readPeriod(folder).results) {
+        const coSigned = decode(coSignedResultCodec, fromHex(text, 'result'));
+        checkSigners(manifests, coSigned, this.options.suite);
+        const { result } = coSigned;
+        const pair = JSON.stringify([result.first, result.second]);
+        const before = latest.get(pair);
+        const isNext = before?.period === result.period - 1 && !result.isRestart;
+        if (isNext && !equalOrAbsent(result.parent, pairResultDigest(before)))
+          ledgerError(`${folder} has a result that does not follow the one before it`);
+        latest.set(pair, result);
+        seals++;
+      }
+    // Folders are numbered from 1.
+    return { seals, expected: seals + this.epoch - this.#periods.size };
+  }
+
+  protected override ageOf({ observation, cleared }: TrackedBreak): number {
+    return Math.max(0, this.#periods.get(cleared ?? this.epoch)!.day - observation.secret.day!);
+  }
+
+  protected override listedIds(): Iterable<string> {
+    return new Set([...this.tracked.keys(), ...this.#effectsByBreak().keys()]);
+  }
+
+  protected override find(id: string): TrackedBreak {
+    return (
+      this.#lookUp(id) ??
+      ledgerError(
+        STANDING_ID.test(id) ? `${id} does not exist, or no longer stands` : `there is no break ${id}`,
+      )
+    );
+  }
+
+  #lookUp(id: string): TrackedBreak | undefined {
+    const known = this.tracked.get(id) ?? this.#standing.get(id);
+    if (known || this.epoch < 0) return known;
+    const [, counterparty, period, leaf] = STANDING_ID.exec(id) ?? [];
+    if (counterparty === undefined) return undefined;
+    if (id.endsWith('/pair')) {
+      const since = this.#periods.get(this.epoch)!.day;
+      if (counterparty !== this.options.bank && this.manifest.banks.some((each) => each.id === counterparty))
+        this.#keep(id, { kind: 'pair', counterparty, ours: [], theirs: [], differences: [], since });
+    } else {
+      const closing = this.#withBook((book) => {
+        const pair = book.pairs.find((each) => this.#nameOf(each.counterparty) === counterparty);
+        if (period) return pair?.match({ period: Number(period), leaf: Number(leaf) });
+        return [...(pair?.clearings.values() ?? [])].find((each) => this.#idOf(each) === id);
+      });
+      if (closing) this.#keepClosing(closing);
     }
-    // Periods are numbered from 1.
-    return { seals, expected: this.epoch };
+    return this.#standing.get(id);
+  }
+
+  /** Returns a counterparty's part of an id. The name of a party outside the consortium is a value of a row. */
+  #nameOf(counterparty: string): string {
+    const { banks } = this.#periods.get(this.epoch)!.manifest;
+    return banks.some(({ id }) => id === counterparty) ? counterparty : this.pseudonym(counterparty);
+  }
+
+  #idOf(closing: Closing): string {
+    const name =
+      'leaf' in closing ? `${closing.period}/${closing.leaf}` : `own-${this.pseudonym(closing.id)}`;
+    return `${this.#nameOf(closing.counterparty)}/${name}`;
+  }
+
+  /** Makes a match or a clearing known to {@link find}, and returns its id. */
+  #keepClosing(closing: Closing): string {
+    const id = this.#idOf(closing);
+    const listed = { theirs: [], ...closing, differences: [], since: closing.day };
+    if ('leaf' in closing)
+      this.#keep(id, { ...listed, kind: 'match', match: { period: closing.period, leaf: closing.leaf } });
+    else this.#keep(id, { ...listed, kind: closing.kind === 'offset' ? 'offset' : 'written-off' });
+    return id;
+  }
+
+  #keep(id: string, listed: Listed): void {
+    const { rules, epoch } = this;
+    const observation = observe({ rules, bank: this.options.bank }, listed, sha256Hex(id));
+    this.#standing.set(id, {
+      observation,
+      keys: [],
+      first: epoch,
+      last: epoch,
+      since: 0,
+      returns: 0,
+      cleared: null,
+    });
+  }
+
+  /** Reads from the book, which is empty if the node has none. A running node may write to it meanwhile. */
+  #withBook<T>(read: (book: Book) => T): T {
+    if (this.openBook) return read(this.openBook());
+    const { directory, bank } = this.options;
+    const file = directory && bookFile(directory);
+    const store = file && existsSync(file) ? new SqliteBookStore(file, { readOnly: true }) : undefined;
+    try {
+      return read(new Book(this.rules, bank, store));
+    } finally {
+      store?.close();
+    }
+  }
+
+  search(text: string, limit: number): { found: BreakRow[]; total: number } {
+    if (this.epoch < 0) return { found: [], total: 0 };
+    const { found, total } = this.#withBook(({ rules, pairs }) =>
+      searchClosings(
+        rules,
+        pairs.flatMap(({ matches, clearings }) => [matches.values(), clearings.values()]),
+        text,
+        limit,
+      ),
+    );
+    return { found: found.map((each) => this.row(this.#keepClosing(each))), total };
   }
 
   /** Returns whether a break has been as the proposer saw it ever since. */
   #isUnchanged(seen: { readonly break: string; readonly facts: string }, epoch: number): boolean {
-    const tracked = this.tracked.get(seen.break);
+    const tracked = this.#lookUp(seen.break);
     return (
       !!tracked && epoch >= tracked.since && this.pseudonym(tracked.observation.secret.facts) === seen.facts
     );
@@ -113,6 +282,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
       if (!proposal?.effect) continue;
       const all = breaksOf(proposal);
       const isDone = this.#done.has(proposal.digest);
+      if (isDone && !this.tracked.has(proposal.break)) continue;
       const fitting = all.filter(
         (each) =>
           this.#isUnchanged(each, proposal.epoch) && (this.find(each.break).cleared !== null) === isDone,
@@ -125,23 +295,27 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   }
 
   /**
-   * Returns the manual matches, reversals and write-offs that a maker and a checker have approved, for
-   * `OpenItems.offer`. Call {@link refresh} first.
+   * Returns what a maker and a checker have approved, for `Book.approve`, and revokes each approval that has since been
+   * reopened or has lapsed. Call {@link refresh} first.
    */
-  approvals(): Approvals {
+  approvals(): (Approval | Revocation)[] {
     const { rules } = this;
-    const manual: Approvals['manual'][number][] = [];
-    const writeOffs: Approvals['writeOffs'][number][] = [];
+    const approvals = new Map<string, Approval>();
     for (const proposal of new Set(this.#effectsByBreak().values())) {
       const { effect, approver, digest: id } = proposal;
       if (!effect || !approver || this.#done.has(id)) continue;
       const breaks = breaksOf(proposal).map((each) => this.find(each.break).observation);
       // A journal entry need not have passed through `append`.
       if (obstacleTo(rules, effect, breaks)) continue;
-      if (effect === 'write-off') writeOffs.push({ id, rows: rowsOf(breaks).ours });
-      else manual.push({ id, ...manualActionOf(rules, this.options.bank, effect, breaks) });
+      approvals.set(id, approvalOf({ rules, bank: this.options.bank }, id, effect, rowsOf(breaks)));
     }
-    return { manual, writeOffs };
+    const revocations = [...this.journal.work.values()]
+      .flatMap(({ actions }) =>
+        actions.flatMap((action) => (action.type === 'approve' ? action.proposal : [])),
+      )
+      .filter((id) => !approvals.has(id) && !this.#done.has(id))
+      .map((id): Revocation => ({ type: 'revoke', id }));
+    return [...revocations, ...approvals.values()];
   }
 
   proposalFor(id: string): Proposal | undefined {
@@ -163,13 +337,10 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     return { effects: EFFECTS.filter(isPossible), partners };
   }
 
-  totalsOf({ together }: BreakRow): string | null {
-    const { rules } = this;
-    if (together.length === 0) return null;
-    return totalsText(
-      rules,
-      together.map((id) => this.find(id).observation),
-    );
+  totalsOf({ together, effect, status }: BreakRow): string | null {
+    // The rows of a cleared break may have the fields of an earlier manifest.
+    if (together.length === 0 || effect === 'restart' || status === 'cleared') return null;
+    return totalsText(this.rules, rowsOf(together.map((id) => this.find(id).observation)));
   }
 
   expectPossible(proposal: Extract<JournalAction, { type: 'propose' }>): void {

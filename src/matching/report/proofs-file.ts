@@ -1,6 +1,6 @@
 /**
- * The file from which a party issues receipts. It has one JSON value on each line: a header, and then for each
- * confirmed pair its result, followed by one line for each match, in the order of `matched.csv`. It holds the rows and
+ * The file from which a party issues receipts. It has one JSON value on each line: a header, and then each
+ * co-signed result, followed by one line for each match, in the order of `matched.csv`. It holds the rows and
  * the key of their salts, so it is as confidential as that table.
  */
 
@@ -9,11 +9,8 @@ import { decode, encode, fixed, struct, varint } from '../../crypto/encoding/enc
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { leafContents } from '../core/pair/body.js';
-import type { CoSignedPair } from '../core/pair/session.js';
-import type { PeriodSeal } from '../core/period/seal.js';
-import { type ReceiptSource, type SealedResult, sealedResultCodec, sealedResults } from '../core/receipt.js';
-import { otherSide } from '../core/rows.js';
-import type { PairOutcome } from '../core/types.js';
+import { type CoSignedPair, type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';
+import type { ReceiptSource } from '../core/receipt.js';
 
 export const PROOFS_FILE = 'proofs.jsonl';
 
@@ -22,38 +19,22 @@ export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
 
 const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
 
-const pairCodec = struct<{ sealed: SealedResult; bodyKey: Uint8Array; matches: number }>({
-  sealed: sealedResultCodec,
+const pairCodec = struct<{ coSigned: CoSignedResult; bodyKey: Uint8Array; matches: number }>({
+  coSigned: coSignedResultCodec,
   bodyKey: fixed(32, 'key'),
   matches: varint,
 });
 
-/** The part of a period's end that receipts need. */
-export interface SealedPairs {
-  readonly seal: PeriodSeal | null;
-  /** The party's co-signed results, also those that the seal does not confirm. */
-  readonly completed: readonly CoSignedPair[];
-}
-
 /**
  * Generates the lines of {@link PROOFS_FILE}.
- * @param outcomes the confirmed results, in the order of `matched.csv`
+ * @param pairs the results, in the order of `matched.csv`
  */
-export function* proofLines(
-  rules: MatchingRules,
-  outcomes: readonly PairOutcome[],
-  { seal, completed }: SealedPairs,
-): Generator<string> {
+export function* proofLines(rules: MatchingRules, pairs: readonly CoSignedPair[]): Generator<string> {
   yield `${HEADER}\n`;
-  const [any] = completed;
-  if (!seal || !any) return;
-  const results = sealedResults(seal, any.result[any.outcome.side], completed);
-  for (const outcome of outcomes) {
-    const { result, bodyKey } = completed.find((pair) => pair.outcome.counterparty === outcome.counterparty)!;
+  for (const { outcome, bodyKey, ...coSigned } of pairs) {
     const contents = leafContents(rules, outcome);
     if (contents.length === 0) continue;
-    const sealed = results.get(result[otherSide(outcome.side)])!;
-    yield `"${toHex(encode(pairCodec, { sealed, bodyKey, matches: contents.length }))}"\n`;
+    yield `"${toHex(encode(pairCodec, { coSigned, bodyKey, matches: contents.length }))}"\n`;
     for (const content of contents) yield `"${toHex(content)}"\n`;
   }
 }
@@ -82,14 +63,14 @@ export function findMatch(
   const unquoted = (line: string): Uint8Array => fromHex(line.slice(1, -1), 'line');
   let before = 0;
   for (const line of lines) {
-    const { sealed, bodyKey, matches } = decode(pairCodec, unquoted(line));
+    const { coSigned, bodyKey, matches } = decode(pairCodec, unquoted(line));
     const isWanted = match <= before + matches;
     const contents: Uint8Array[] = [];
     for (let leaf = 0; leaf < matches; leaf++) {
       const content = lines.next().value ?? damaged('it ends too early');
       if (isWanted) contents.push(unquoted(content));
     }
-    if (isWanted) return { source: { sealed, bodyKey, contents }, leaf: match - before - 1 };
+    if (isWanted) return { source: { coSigned, bodyKey, contents }, leaf: match - before - 1 };
     before += matches;
   }
   return before;

@@ -1,63 +1,69 @@
-/** The descriptions of a verified seal of a period, and of a verified receipt for a match. */
+/** The descriptions of a verified result of a pair, and of a verified receipt for a match. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { SignatureSuite } from '../../consortium/signing/suite.js';
-import { listedNames } from '../../data/resolve/bank-names.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { DRY_RUN_FACT, type Fact } from '../../report/text/facts.js';
 import { neutralise } from '../../report/text/formats.js';
 import { grouped } from '../../report/text/numbers.js';
-import { checkPeriodSeal, confirmedPeers, periodSealDocument } from '../core/period/seal.js';
+import { checkPairResult, type VerifiedPairResult } from '../core/pair/document.js';
 import { checkMatchReceipt, type MatchReceiptDocument } from '../core/receipt.js';
 
 /** A verified document, as JSON and as facts for the terminal. */
 export interface Description {
+  /** The manifest under which it was signed. */
+  readonly manifest: Manifest;
   readonly json: object;
   readonly verdict: string;
   readonly facts: readonly Fact[];
 }
 
-const headingFacts = (manifest: Manifest, period: number): Fact[] => [
-  ...(manifest.dryRun ? [DRY_RUN_FACT] : []),
+type Heading = Pick<VerifiedPairResult, 'consortiumId' | 'period' | 'day' | 'dryRun' | 'retiredKeys'>;
+
+const manifestOf = (manifests: readonly Manifest[], { consortiumId }: Heading): Manifest =>
+  manifests.find((each) => toHex(each.consortiumId) === consortiumId)!;
+
+const headingFacts = (manifest: Manifest, verified: Heading): Fact[] => [
+  ...(verified.dryRun ? [DRY_RUN_FACT] : []),
+  ...verified.retiredKeys.map(
+    (party): Fact => [
+      'Retired key',
+      `${party} signed with a key that has been retired; whoever has it could have signed later`,
+    ],
+  ),
   ['Consortium', manifest.name],
-  ['Period', grouped(period)],
+  ['Period', `${grouped(verified.period)}, of ${verified.day}`],
 ];
 
 /**
- * Verifies the seal of a period, and describes it.
- * @throws as `checkPeriodSeal`
+ * Verifies a pair's result, and describes it.
+ * @throws as `checkPairResult`
  */
-export function describePeriodSeal(
-  manifest: Manifest,
+export function describePairResult(
+  manifests: readonly Manifest[],
   document: unknown,
   suite: SignatureSuite,
 ): Description {
-  const seal = checkPeriodSeal(manifest, document, suite);
-  const { consortiumId, period, pairs, absent, signers } = periodSealDocument(manifest, seal);
-  const names = manifest.banks.map(({ id }) => id);
-  const unconfirmed = names.flatMap((name, bank) => {
-    const confirmed = new Set(confirmedPeers(seal, bank));
-    return names.flatMap((other, peer) => (peer > bank && !confirmed.has(peer) ? [[name, other]] : []));
+  const verified = checkPairResult(manifests, document, suite);
+  const manifest = manifestOf(manifests, verified);
+  const { parties, digest, parent, isRestart, agreed } = verified;
+  const balances = agreed?.map(({ account, currency, totals }): Fact => {
+    const amounts = parties.map((party, index) => `${party} ${totals[index]}`);
+    return ['Agreed', [account, currency, ...amounts].filter((part) => part !== null).join(', ')];
   });
-  // Only a result of two parties can be disowned, and the next one shows that by skipping it.
-  const link = seal.type === 'pair' ? { previous: seal.result.result.previous } : null;
-  const { dryRun } = manifest;
   return {
-    json: { valid: true, consortiumId, period, ...link, pairs, unconfirmed, absent, signers, dryRun },
-    verdict: '✔ the seal is valid',
+    manifest,
+    json: { valid: true, ...verified },
+    verdict: '✔ the result is valid: both parties signed it',
     facts: [
-      ...headingFacts(manifest, period),
-      [
-        'Follows',
-        link && (link.previous === null ? 'no earlier result' : `period ${grouped(link.previous)}`),
-      ],
-      ['Pairs', `${grouped(pairs.confirmed)} of ${grouped(pairs.confirmed + pairs.unconfirmed)} confirmed`],
-      [
-        'Unconfirmed',
-        unconfirmed.length > 0 ? listedNames(unconfirmed.map((pair) => pair.join(' with '))) : null,
-      ],
-      ['Absent', absent.length > 0 ? listedNames(absent) : null],
-      ['Signed by', listedNames(signers)],
+      ...headingFacts(manifest, verified),
+      ['Parties', parties.join(' and ')],
+      ['Digest', digest],
+      ['Follows', parent ?? 'no earlier result'],
+      ['Restart', isRestart ? 'it dissolves all earlier matches' : null],
+      ...(balances ?? []),
+      ['Not proven', 'that this is the pair’s latest result'],
     ],
   };
 }
@@ -67,11 +73,12 @@ export function describePeriodSeal(
  * @throws as `checkMatchReceipt`
  */
 export function describeMatchReceipt(
-  manifest: Manifest,
+  manifests: readonly Manifest[],
   document: unknown,
   suite: SignatureSuite,
 ): Description {
-  const verified = checkMatchReceipt(manifest, document, suite);
+  const verified = checkMatchReceipt(manifests, document, suite);
+  const manifest = manifestOf(manifests, verified);
   const fields = new Map(manifest.schema.fields.map((field) => [field.name, field]));
   const redacted = (row: Readonly<Record<string, string | null>>) =>
     Object.fromEntries(
@@ -88,16 +95,18 @@ export function describeMatchReceipt(
       .map(([name, text]) => `${name}: ${neutralise(JSON.stringify(text))}`)
       .join(', ');
   return {
+    manifest,
     json: { valid: true, ...verified, parties },
     verdict: '✔ the receipt is valid: both parties matched these rows',
     facts: [
-      ...headingFacts(manifest, verified.period),
+      ...headingFacts(manifest, verified),
       ['Match', verified.matchId],
       ['Kind', verified.kind],
       ...parties.flatMap(({ name, rows }): Fact[] => [
         ['Party', name],
         ...rows.map((row): Fact => ['Booked', quoted(row)]),
       ]),
+      ['Not proven', 'that the match still stands: a later period may have withdrawn it'],
     ],
   };
 }

@@ -22,9 +22,11 @@ export interface LedgerOptions {
   readonly results: string;
   /** The folder for signed statements and promises. */
   readonly ledger: string;
+  /** In bilateral matching: the node's state folder, whose book has the matches that can be withdrawn. */
+  readonly directory?: string;
   /** The cryptographic suite that verifies signatures. */
   readonly suite: Suite;
-  /** Returns the manifest in force in an epoch. */
+  /** Returns the manifest in force in an epoch. Matching numbers its manifests from 0 instead. */
   readonly manifestAt: (epoch: number) => Manifest;
 }
 
@@ -59,10 +61,12 @@ export interface LedgerAction {
   /** One of the schema's reasons. Required for `propose`, and not allowed otherwise. */
   readonly reason?: string;
   /**
-   * With `propose` in bilateral matching: the effect that the resolution has once it is approved. A `match` and the
-   * `reversal` of one also need the counterparty's approval. A `write-off` closes this bank's rows, and is final.
+   * With `propose` in bilateral matching: the effect that the resolution has once it is approved. A `match` also needs
+   * the counterparty's approval, and so does a `restart`, whose `break` is `BANK/pair`. A `rejection` dismisses a proposed
+   * match, and a `write-off` closes this bank's rows. A `withdrawal` undoes the match `BANK/PERIOD/LEAF`, or an offset or
+   * write-off that `concordat breaks matches` lists.
    */
-  readonly effect?: 'match' | 'reversal' | 'write-off';
+  readonly effect?: 'match' | 'rejection' | 'withdrawal' | 'write-off' | 'restart';
   /** With the effect `match`: the ids of the other breaks whose rows it joins. */
   readonly with?: readonly string[];
   /** A comment of up to 2,000 characters. */
@@ -115,9 +119,9 @@ export interface LedgerBreak {
   readonly id: string;
   /**
    * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again. In matching, a
-   * resolution with an effect is `approved` until it takes effect, and a manual match in force is `matched`.
+   * resolution with an effect is `approved` until it takes effect, and what it can undo is `standing`.
    */
-  readonly status: 'open' | 'proposed' | 'approved' | 'resolved' | 'matched' | 'cleared';
+  readonly status: 'open' | 'proposed' | 'approved' | 'resolved' | 'standing' | 'cleared';
   /** The record's key, as text. */
   readonly key: string;
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
@@ -127,20 +131,25 @@ export interface LedgerBreak {
     | 'unresolved'
     | 'unvouched'
     | 'divergent'
-    | 'changed'
+    | 'withdrawing'
+    | 'withdrawal-requested'
+    | 'proposal'
     | 'with-differences'
     | 'ambiguous'
     | 'unpaired'
     | 'unconfirmed'
     | 'outside'
-    | 'manual-match';
+    | 'match'
+    | 'offset'
+    | 'written-off'
+    | 'pair';
   /** The values that the banks held when it was last observed. */
   readonly sides: readonly LedgerSide[];
   /** The first epoch in which the break was observed. */
   readonly first: number;
   /** The last epoch in which the break was observed. */
   readonly last: number;
-  /** The number of epochs from the first observation until the break was cleared, or until now. */
+  /** The epochs, or in matching the days, from the first observation until the break was cleared, or until now. */
   readonly age: number;
   /** The person to whom the break is assigned. */
   readonly owner: string | null;

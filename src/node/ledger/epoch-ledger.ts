@@ -37,7 +37,8 @@ export class EpochLedger extends Ledger {
     subject: 'Key',
     remedy: 'Promise',
     propose: 'Propose resolution',
-    unusedFilters: ['approved', 'matched'],
+    unusedFilters: ['approved'],
+    ageUnit: 'epochs',
     whyUnlisted: 'this bank may not know their keys',
     unlisted: (count) => `, and ${count} more on keys that this bank may not know`,
   };

@@ -18,13 +18,14 @@ import { existsSync } from '../../system/files.js';
 import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
-import type { LedgerAudit, LedgerOptions, LedgerPromise, SignFunction } from './contract.js';
+import type { LedgerAudit, LedgerBreak, LedgerOptions, LedgerPromise, SignFunction } from './contract.js';
 import { parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { type BreakWork, LedgerJournal } from './journal.js';
 import {
   BREAK_CLASSES,
   type BreakObservation,
   hex32,
+  STANDING_CLASSES,
   type TrackedBreak,
   trackBreaks,
 } from './observations.js';
@@ -41,12 +42,12 @@ import {
 
 /**
  * The statuses of a break, in the order in which breaks are listed. `cleared` means that the datasets agree
- * again. In matching, a resolution is `approved` until its effect has taken place, and `matched` is a manual match.
+ * again. In matching, a resolution is `approved` until its effect has taken place.
  */
-export const STATUSES = ['open', 'proposed', 'approved', 'resolved', 'matched', 'cleared'] as const;
+export const STATUSES = ['open', 'proposed', 'approved', 'resolved', 'cleared'] as const;
 
 /** Returns whether a break is listed by default. */
-export const isCurrent = ({ status }: BreakRow): boolean => status !== 'cleared' && status !== 'matched';
+export const isCurrent = ({ status }: BreakRow): boolean => status !== 'cleared';
 
 /** A proposed resolution, with its approver if it has one. */
 export type Proposal = NonNullable<BreakWork['proposal']>;
@@ -69,6 +70,8 @@ export interface ResolutionEffects {
   proposalFor(id: string): Proposal | undefined;
   /** Returns the effects that can be proposed for a break, and the breaks with which it could be matched. */
   choices(id: string): { effects: Effect[]; partners: BreakRow[] };
+  /** Returns the newest standing matches, offsets and write-offs that show a text, and how many there are in all. */
+  search(text: string, limit: number): { found: BreakRow[]; total: number };
   /** Describes the amounts in a resolution with an effect, so that the checker sees any difference. */
   totalsOf(row: BreakRow): string | null;
   /** Checks a proposal with an effect against the breaks as they are now. */
@@ -91,6 +94,7 @@ interface LedgerWording {
   readonly propose: string;
   /** The filters that no break of this job can pass. */
   readonly unusedFilters: readonly string[];
+  readonly ageUnit: 'epochs' | 'days';
   readonly whyUnlisted: string;
   /** Returns the clause about unlisted breaks that follows the number of listed ones. */
   unlisted(count: number): string;
@@ -225,20 +229,31 @@ export abstract class Ledger {
     return this.#secret;
   }
 
-  /** Returns the manifest under which a statement was signed: that of the seal it names, or its successor. */
+  /** Returns the manifests that may be in force between a seal and the next: its own, and its successor. */
+  protected manifestsAfter(epoch: number): Manifest[] {
+    return [epoch, epoch + 1].map((each) => this.options.manifestAt(each));
+  }
+
+  /** Returns the manifest under which a statement was signed. */
   protected manifestOf({ consortium, epoch, root }: JournalAction | PromiseStatement): Manifest {
     if (epoch > this.epoch || (this.rootOf(epoch) ?? root) !== root)
       ledgerError(`the statement names a seal of ${this.unit} ${epoch} that is not here`);
     return (
-      [epoch, epoch + 1]
-        .map((each) => this.options.manifestAt(each))
-        .find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
+      this.manifestsAfter(epoch).find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
       ledgerError('the statement is of another consortium')
     );
   }
 
   protected find(id: string): TrackedBreak {
     return this.tracked.get(id) ?? ledgerError(`there is no break ${id}`);
+  }
+
+  protected ageOf({ first, cleared }: TrackedBreak): number {
+    return (cleared ?? this.epoch + 1) - first;
+  }
+
+  protected listedIds(): Iterable<string> {
+    return this.tracked.keys();
   }
 
   /**
@@ -257,7 +272,9 @@ export abstract class Ledger {
     const own = work?.proposal;
     const explanation = own && !own.effect && own.facts === facts && own.epoch >= since ? own : undefined;
     const proposal = this.effects?.proposalFor(id) ?? explanation;
-    let status: (typeof STATUSES)[number] = shown.class === 'manual-match' ? 'matched' : 'open';
+    let status: LedgerBreak['status'] = STANDING_CLASSES.some((each) => each === shown.class)
+      ? 'standing'
+      : 'open';
     if (proposal) status = 'proposed';
     if (proposal?.approver) status = proposal.effect ? 'approved' : 'resolved';
     if (times.cleared !== null) status = 'cleared';
@@ -266,7 +283,7 @@ export abstract class Ledger {
       status,
       ...shown,
       ...times,
-      age: (times.cleared ?? this.epoch + 1) - times.first,
+      age: this.ageOf(this.find(id)),
       owner: work?.owner ?? null,
       reason: proposal?.reason ?? null,
       effect: proposal?.effect ?? null,
@@ -282,11 +299,12 @@ export abstract class Ledger {
 
   /** Returns all breaks. Those that need attention come first, and among them the oldest. */
   breaks(): BreakRow[] {
-    return [...this.tracked.keys()]
+    const statuses: readonly string[] = STATUSES;
+    return [...this.listedIds()]
       .map((id) => this.row(id))
       .sort(
         (a, b) =>
-          STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status) ||
+          statuses.indexOf(a.status) - statuses.indexOf(b.status) ||
           b.age - a.age ||
           BREAK_CLASSES.indexOf(a.class) - BREAK_CLASSES.indexOf(b.class) ||
           compareKeyText(a.key, b.key),

@@ -35,16 +35,21 @@ export const sha256Hex = (text: string): string => createHash('sha256').update(t
 export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
 export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
+/** The classes of things in matching that need no attention, but that a resolution can undo. */
+export const STANDING_CLASSES = ['match', 'offset', 'written-off', 'pair'] as const;
+
 /** The classes of breaks: those of an epoch, most urgent first, then those of matching. */
 export const BREAK_CLASSES = [
   ...URGENCY,
-  'changed',
+  'withdrawing',
+  'withdrawal-requested',
+  'proposal',
   'with-differences',
   'ambiguous',
   'unpaired',
   'unconfirmed',
   'outside',
-  'manual-match',
+  ...STANDING_CLASSES,
 ] as const;
 
 export const observationShape = v.object({
@@ -60,9 +65,9 @@ export const observationShape = v.object({
     key: hex32,
     /** The digest of this bank's record, if it has one. */
     own: v.nullable(hex32),
-    /** In matching: the rows of both banks, unredacted, and the period in which the oldest was first seen. */
+    /** In matching: the rows of both banks, unredacted, and the day on which the oldest was first seen. */
     rows: v.optional(v.string()),
-    first: v.optional(naturalNumber),
+    day: v.optional(v.number()),
   }),
   key: v.string(),
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
@@ -240,7 +245,7 @@ export function trackBreaks(
     tracked.set(id, {
       observation,
       keys: [...new Set(old?.keys).add(observation.secret.key)],
-      first: observation.secret.first ?? old?.first ?? epoch,
+      first: old?.first ?? epoch,
       last: epoch,
       since: isSame ? old.since : since,
       returns: old ? old.returns + Number(old.cleared !== null) : 0,

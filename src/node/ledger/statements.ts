@@ -15,6 +15,8 @@ export function ledgerError(reason: string): never {
 }
 
 const name = v.pipe(v.string(), v.minLength(1), v.maxLength(64));
+/** The id of a break. In matching it may begin with a bank's name. */
+const breakId = v.pipe(v.string(), v.minLength(1), v.maxLength(128));
 const comment = v.pipe(v.string(), v.maxLength(2000));
 
 /**
@@ -38,10 +40,10 @@ const headerFields = {
   root: hex32,
 };
 const linked = { ...headerFields, previous: v.nullable(hex32) };
-const personal = { ...linked, by: name, break: name, facts: name, comment };
+const personal = { ...linked, by: name, break: breakId, facts: name, comment };
 
 /** The effects that a resolution can have in bilateral matching. Without one, it only explains a break. */
-export const EFFECTS = ['match', 'reversal', 'write-off'] as const;
+export const EFFECTS = ['match', 'rejection', 'withdrawal', 'write-off', 'restart'] as const;
 export type Effect = (typeof EFFECTS)[number];
 
 /** The most breaks in one manual match. */
@@ -49,7 +51,7 @@ const MAX_MATCHED_BREAKS = 100;
 
 /** The further breaks of a manual match, as the proposer saw them. */
 const furtherBreaks = v.pipe(
-  v.array(v.strictObject({ break: name, facts: name })),
+  v.array(v.strictObject({ break: breakId, facts: name })),
   v.maxLength(MAX_MATCHED_BREAKS - 1),
 );
 

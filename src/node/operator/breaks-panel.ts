@@ -17,14 +17,18 @@ const ROWS_PER_PAGE = 20;
 const MAX_PARTNERS = 500;
 const EFFECT_NOTES: Record<Effect, string> = {
   match: 'A match takes effect in the first period for which the counterparty has approved it too.',
-  reversal: 'A reversal takes effect in the first period for which the counterparty has approved it too.',
-  'write-off': 'A write-off takes effect when the next period starts, and cannot be undone.',
+  rejection: 'A rejection hides the proposal at this bank from the next period on. Its rows stay open.',
+  withdrawal:
+    'A withdrawal opens the rows in the next period. For an old match, the counterparty must approve it too.',
+  'write-off': 'A write-off takes effect when the next period starts.',
+  restart:
+    'A restart dissolves all matches of the pair. It needs the counterparty’s approval, and complete exports.',
 };
 const TONES = {
   open: 'odd',
   proposed: 'odd',
   approved: 'soft',
-  matched: 'good',
+  standing: 'good',
   resolved: 'good',
   cleared: 'good',
   pending: 'soft',
@@ -61,7 +65,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       if (wanted === 'promised') return line.promises.length > 0;
       return wanted === 'current' ? isCurrent(line) : line.status === wanted;
     });
-  const { subject, remedy, unusedFilters, whyUnlisted } = ledger.wording;
+  const { subject, remedy, unusedFilters, ageUnit, whyUnlisted } = ledger.wording;
   const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unusedFilters.includes(each));
   const chosen = query.get('status') ?? 'current';
   const lines = having(chosen);
@@ -92,7 +96,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     .slice(-3);
   return html`<div>${broken.map((each) => html`<p class="callout">Promise of ${promiseText(each)}.</p>`)}</div>
 <div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ledger.unit}s)`, 'Owner', 'Reason', remedy], rows) : remark('There are none.')}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ageUnit})`, 'Owner', 'Reason', remedy], rows) : remark('There are none.')}</div>
 <div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
 <div>${ledger.unnamed > 0 ? remark(`Not listed, as ${whyUnlisted}: ${ledger.unnamed}.`) : ''}</div>`;
 }
@@ -114,8 +118,9 @@ function partnerChoice(partners: readonly BreakRow[]): Html | '' {
 function effectPart(ledger: Ledger, line: BreakRow): Html | '' {
   const { id, status, effect, together } = line;
   if (!effect || status === 'cleared') return '';
+  const totals = ledger.effects?.totalsOf(line);
   const others = together.filter((other) => other !== id).flatMap((other) => sideTexts(ledger.row(other)));
-  return html`${others.length > 0 ? html`<h3>To be matched with</h3>${bulletList(others)}` : ''}<p><b>Amounts:</b> ${ledger.effects?.totalsOf(line) ?? ''}</p>${remark(EFFECT_NOTES[effect])}`;
+  return html`${others.length > 0 ? html`<h3>To be matched with</h3>${bulletList(others)}` : ''}${totals ? html`<p><b>Amounts:</b> ${totals}</p>` : ''}${remark(EFFECT_NOTES[effect])}`;
 }
 
 /**

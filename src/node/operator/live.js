@@ -133,7 +133,9 @@ async function chosenKey() {
 
 /** Signs a statement. `choice` is its type, or the effect of a proposed resolution. */
 async function signAct(choice) {
-  const effect = ['match', 'reversal', 'write-off'].includes(choice) ? choice : undefined;
+  const effect = ['match', 'rejection', 'withdrawal', 'write-off', 'restart'].includes(choice)
+    ? choice
+    : undefined;
   const type = effect ? 'propose' : choice;
   const ticked = [...document.querySelectorAll('#work-partners :checked')];
   if (type === 'propose' && effect !== 'match' && ticked.length > 0)
@@ -142,7 +144,7 @@ async function signAct(choice) {
   const { id, facts, proposal } = working;
   const key = await chosenKey();
   const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
-  const { origin, people, prefix } = await call(`/ledger/${id}`);
+  const { origin, people, prefix } = await call(`/ledger/${encodeURIComponent(id)}`);
   const by = people.find((each) => each.key === own)?.name;
   if (!by) throw new Error('this key is not in the bank’s policy');
   const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
@@ -161,7 +163,7 @@ byId('working').addEventListener('close', () => byId('work-body').replaceChildre
 const actions = {
   leave: () => signOut(),
   async work({ value }) {
-    working = await call(`/ledger/${value}`);
+    working = await call(`/ledger/${encodeURIComponent(value)}`);
     const key = byId('work-key');
     byId('work-body').innerHTML = working.markup;
     if (key) byId('work-key')?.replaceWith(key);

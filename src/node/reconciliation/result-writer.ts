@@ -310,13 +310,12 @@ export class ResultWriter {
 
   /**
    * Deletes the oldest result folder beyond `keepResults`, but keeps its seal. One call deletes one
-   * folder, so that a backlog does not delay an epoch. Only folders of epochs before `progress.published` are
+   * folder, so that a backlog does not delay an epoch. Only folders of epochs before `published` are
    * counted or touched.
    * @throws `OUTPUT_FAILED`
    */
-  prune(onRemoved: (epoch: number) => void): void {
+  prune(onRemoved: (epoch: number) => void, published = this.progress.published): void {
     const { results, keepResults } = this.config;
-    const { published } = this.progress;
     if (keepResults === undefined || this.#prunedAt === published || !existsSync(results)) return;
     asOutput(results, () => {
       this.#sweep();
@@ -386,5 +385,6 @@ export function ledgerOptionsOf(
     latest = latestConfiguration(latest, config.successors, suite);
     return configurationAt(latest, epoch).manifest;
   };
-  return { bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt };
+  const { bank, results, ledger, directory } = config;
+  return { bank, results, ledger, directory, suite, manifestAt };
 }
