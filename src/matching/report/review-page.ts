@@ -1,4 +1,4 @@
-/** Renders the page of `concordat match --review`. `review-page.js` runs in it. */
+/** Renders the page of `concordat match --review`. `review-script.js` runs in it. */
 
 import { readFileSync } from 'node:fs';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
@@ -81,7 +81,7 @@ const button = (
 
 /** Returns the page without any data, which needs the token, and its content security policy. */
 export function reviewShell(): { body: string; policy: string } {
-  const script = scriptText(readFileSync(new URL('./review-page.js', import.meta.url), 'utf8'));
+  const script = scriptText(readFileSync(new URL('./review-script.js', import.meta.url), 'utf8'));
   const { markup } = html`<!doctype html>
 <html lang="en">
 <head>
