@@ -3,7 +3,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
 import * as v from 'valibot';
 import { integerIn } from '../consortium/manifest/document-shapes.js';
@@ -19,7 +19,7 @@ import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
 import { StateFile } from '../host/storage/state-file.js';
 import { inspectNode } from '../node/jobs/inspect.js';
-import { expectCanSucceed, genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
+import { genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
 import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
 import {
@@ -138,6 +138,12 @@ export function defineSetupCommands(node: Command): void {
           '--data <source>',
           'the file or database from which the node reads records (not with openBank)',
         )
+        .addOption(
+          new Option(
+            '--export <kind>',
+            'in matching: whether --data has all live rows, or only new and amended ones',
+          ).choices(['full', 'additions']),
+        )
         .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
         .option('--listen <host:port>', 'where to listen (default: the agreed address)')
         .option('--http <host:port>', 'serve the operator page, the API and metrics here')
@@ -202,6 +208,7 @@ export function defineSetupCommands(node: Command): void {
 interface InitFlags {
   readonly bank: string;
   readonly data?: string;
+  readonly export?: string;
   readonly out?: string;
   readonly exchange: string;
   readonly listen?: string;
@@ -403,6 +410,7 @@ class NewNodeFolder {
   ) {
     const { bank, data, out = bank, passwordFile, pinFile, kdfCost = 0 } = flags;
     if (data && isUrl(data)) databaseUrl(data);
+    if (flags.export && !data) usageError('--export needs --data');
     for (const flag of ['listen', 'http'] as const)
       if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
     for (const file of [passwordFile, pinFile]) if (file) expectPermissions(file, 'secret');
@@ -517,7 +525,7 @@ class NewNodeFolder {
     await store.close();
     const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
     if (isFirstAttempt) {
-      await kindOf(manifest.schema).createState?.(join(path, 'state'), manifest, bank);
+      await kindOf(manifest.schema).createState?.(join(path, 'state'));
       for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
     }
     for (const [i, { chain }] of later.entries())
@@ -538,7 +546,7 @@ class NewNodeFolder {
       transport: agreed.transport,
       nats: agreed.nats,
       ...(agreed.transport === 'tls' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
-      data: data && { source: isUrl(data) ? data : resolve(data) },
+      data: data && { source: isUrl(data) ? data : resolve(data), export: this.flags.export },
       epochs: agreed.epochs,
       replication: agreed.replication,
       proofKeys: agreed.proofKeys,
@@ -585,7 +593,6 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
     manifest.indexOf(change.bank) >= 0 === (change.type === 'add');
   let inForce = consortium;
   try {
-    expectCanSucceed(consortium.manifest.schema);
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
     if (!isChanged(consortium)) {
       const epoch = kindOf(consortium.manifest.schema).succession.firstEpoch(consortium, flags.epoch);

@@ -47,8 +47,8 @@ import type { ManifestChange } from './types.js';
 
 type Rows = Iterable<RowInput<Schema>> | AsyncIterable<RowInput<Schema>> | Dataset;
 
-/** The options by which a successor gives up the table or the OPRF key. */
-type Renewal = Pick<ConsortiumOptions, 'emptyStart' | 'newKey'>;
+/** The options by which a successor gives up the table or the OPRF key, or changes the schema. */
+type Renewal = Partial<Pick<ConsortiumOptions, 'emptyStart' | 'newKey' | 'schema'>>;
 
 /** The options of a {@link Cluster}. */
 export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {

@@ -6,7 +6,7 @@ import { Dataset } from '../data/records/dataset.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
 import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
-import { expectCanSucceed, kindOf } from '../node/jobs/registry.js';
+import { kindOf } from '../node/jobs/registry.js';
 import { epochFolder } from '../node/ledger/files.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import { Random } from '../protocol/local/random.js';
@@ -275,9 +275,9 @@ class RunningConsortium implements TestConsortium {
   async changeManifest(change: ManifestChange): Promise<void> {
     const cluster = this.#cluster;
     const inForce = cluster.generations.at(-1)!;
-    const epoch = cluster.options.records ? this.#nextEpoch : inForce.epoch + 1;
+    const runsEpochs = cluster.options.records && kindOf(inForce.manifest.schema).unit === 'epoch';
+    const epoch = runsEpochs ? this.#nextEpoch : inForce.epoch + 1;
     expectKnownOptions(change, { add: true, remove: true, rotate: true });
-    expectCanSucceed(inForce.manifest.schema);
     const { add = [], remove = [], rotate = [] } = change;
     for (const [option, names] of Object.entries({ add, remove, rotate }))
       if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))

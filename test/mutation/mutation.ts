@@ -58,6 +58,7 @@ export type SimulatedCampaign =
 /** Selects the scripted attack that must catch a mutation. */
 export interface ScriptedCampaign {
   readonly campaign:
+    | 'approvals'
     | 'barrier'
     | 'barrier-nodes'
     | 'base'
@@ -67,12 +68,14 @@ export interface ScriptedCampaign {
     | 'feeds'
     | 'inheritance'
     | 'log'
+    | 'matching-nodes'
     | 'nodes'
     | 'openings'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'
     | 'pairs'
+    | 'match-receipts'
     | 'rejoining'
     | 'runs'
     | 'restart';

@@ -19,7 +19,9 @@ import { inclusion } from './mutations/inclusion.mjs';
 import { inheritance } from './mutations/inheritance.mjs';
 import { linear } from './mutations/linear.mjs';
 import { logReconfiguration } from './mutations/log-reconfiguration.mjs';
+import { matchRecords } from './mutations/match-records.mjs';
 import { matching } from './mutations/matching.mjs';
+import { matchingNodes } from './mutations/matching-nodes.mjs';
 import { nodes } from './mutations/nodes.mjs';
 import { oprfBudget } from './mutations/oprf-budget.mjs';
 import { oprfClient } from './mutations/oprf-client.mjs';
@@ -81,4 +83,6 @@ export const mutations = [
   ...logReconfiguration,
   ...durability,
   ...matching,
+  ...matchingNodes,
+  ...matchRecords,
 ];

@@ -23,15 +23,18 @@ const SCRIPTED = {
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
   pairs: ['attacks/pairs.ts', 'pairAttacks'],
+  'match-receipts': ['attacks/match-receipts.ts', 'matchReceiptAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
 };
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
+  approvals: 'attacks/approvals.ts',
   'barrier-nodes': 'attacks/barrier-nodes.ts',
   'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
+  'matching-nodes': '../matching/node/attacks.ts',
   nodes: '../campaign/nodes/regressions.ts',
   'oprf-node': '../node/oprf/attacks.ts',
   restart: '../node/restart-attacks.ts',

@@ -17,14 +17,23 @@ interface TestReport {
   }[];
 }
 
-/** Returns the cells of a step of the story, which runs all three jobs. */
-function step(title: string, transports = ['TLS', 'NATS']): [Cell, Cell, Cell] {
+type Row = readonly [reconciliation: Cell, log: Cell, decisions: Cell, matching: Cell];
+
+const matchingStep = (title: string, transports = ['TLS', 'NATS']): Cell =>
+  transports.map((transport) => ({
+    file: 'test/matching/node/features.test.ts',
+    title,
+    suite: `pairs over ${transport}`,
+  }));
+
+/** Returns the cells of a step that two stories have: that of the first three jobs, and that of matching. */
+function step(title: string, transports = ['TLS', 'NATS']): Row {
   const file = 'test/node/features.test.ts';
   const tests = transports.map((transport) => ({ file, title, suite: `all jobs over ${transport}` }));
-  return [tests, tests, tests];
+  return [tests, tests, tests, matchingStep(title, transports)];
 }
 
-const FEATURES: Readonly<Record<string, readonly [reconciliation: Cell, log: Cell, decisions: Cell]>> = {
+const FEATURES: Readonly<Record<string, Row>> = {
   TLS: step('work in a new consortium', ['TLS']),
   NATS: step('work in a new consortium', ['NATS']),
   "The operator's page": step('work in a new consortium'),
@@ -50,6 +59,7 @@ const FEATURES: Readonly<Record<string, readonly [reconciliation: Cell, log: Cel
           'without a table refuses data, serves its page, and changes its manifest although it has only decisions',
       },
     ],
+    matchingStep('work with a changed tolerance'),
   ],
 };
 
@@ -83,12 +93,12 @@ export function featuresPage(): string {
     '# Jobs and features',
     '',
     'Each cell names a test on real nodes. `.ci/run` fails if one of them is missing, skipped or failing.',
-    "Every step of `features.test.ts` runs over both TLS and NATS, under the `shared` profile, and checks the three jobs and each bank's page.",
+    "Every step of `features.test.ts` runs over both TLS and NATS, under the `shared` profile, and checks the jobs and each bank's page.",
     '',
     '| Feature | Reconciliation | Replicated log | Decisions | Matching |',
     '|---|---|---|---|---|',
     ...Object.entries(FEATURES).map(
-      ([feature, cells]) => `| ${[feature, ...cells.map(cellText), 'pending'].join(' | ')} |`,
+      ([feature, cells]) => `| ${[feature, ...cells.map(cellText)].join(' | ')} |`,
     ),
     '',
     'The nodes of [partitions](../guides/partitions.md) run only during an epoch. Create a consortium without a table beside them for the log and decisions.',

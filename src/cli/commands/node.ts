@@ -3,11 +3,13 @@ import { type Command, Option } from 'commander';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RunningBank } from '../../node/bank/running-bank.js';
-import { inspectNode } from '../../node/jobs/inspect.js';
+import { inspectNode, suiteLoader } from '../../node/jobs/inspect.js';
 import { kindOf } from '../../node/jobs/registry.js';
 import type { BankError } from '../../node/service/bank-error.js';
 import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
+import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
+import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { openLogger } from '../node-logger.js';
 import { defineSetupCommands } from '../node-setup.js';
@@ -44,7 +46,22 @@ export function define(command: Command): void {
     .option('--embedded', 'accept a configuration that leaves records or transport to openBank')
     .option('--json', 'print the mistakes as JSON')
     .action(checkNode);
+  command
+    .command('confirm')
+    .description('Let a matching node take in an export that it has held back.')
+    .argument('<digest>', 'the export’s digest, from the node’s log or page')
+    .option('--config <file>', 'the node’s configuration', 'node.json')
+    .option('--json', 'print the result as JSON')
+    .action(confirmExport);
   defineSetupCommands(command);
+}
+
+async function confirmExport(digest: string, flags: NodeFlags): Promise<void> {
+  const { manifest, directory } = readConfig(flags.config).orThrow();
+  const kind = kindOf(readManifestFile(manifest, await suiteLoader()()).schema);
+  if (!kind.confirmExport) usageError('only a node with matching rules holds exports back');
+  await kind.confirmExport(directory, digest);
+  printLines(flags, { confirmed: digest }, ['The node takes this export in at its next attempt.']);
 }
 
 interface NodeFlags {

@@ -6,7 +6,7 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
-import { expectCanSucceed, genesisConfiguration } from '../../node/jobs/registry.js';
+import { genesisConfiguration } from '../../node/jobs/registry.js';
 import {
   latestConfiguration,
   readManifestFile,
@@ -77,9 +77,9 @@ export function define(command: Command): void {
     .addOption(lostShareOption());
   step('deal', deal, 'Deal OPRF key shares (private profile only).');
   step('sign', sign, 'Sign the next manifest.');
-  step('install', install, 'Hand the signed manifest to this bank’s node.').requiredOption(
+  step('install', install, 'Hand the signed manifest to this bank’s node.').option(
     '--epoch <n>',
-    'the manifest’s first epoch, which must be the same at all banks and not have started',
+    'the manifest’s first epoch, which must be the same at all banks and not have started (omit it if the consortium reconciles no table)',
     wholeNumber(1, 10 ** 15 - 1),
   );
 }
@@ -182,16 +182,19 @@ async function sign(path: string, flags: StepFlags): Promise<void> {
   printStep(flags, folder, { files: [file], consortiumId: toHex(consortiumId) }, advice);
 }
 
-async function install(path: string, flags: StepFlags & { epoch: number }): Promise<void> {
-  const { epoch, successors } = flags;
-  const { suite, folder, chain } = await openRotation(path, flags);
+async function install(path: string, flags: StepFlags & { epoch?: number }): Promise<void> {
+  const { successors } = flags;
+  const { suite, folder, inForce } = await openRotation(path, flags);
+  const { chain } = inForce;
+  const succession = inForce.successionOf(inForce.manifest);
+  const epoch = succession.firstEpoch(inForce, flags.epoch);
   if (epoch <= chain.epoch)
     usageError(`--epoch must be later than ${chain.epoch}, the first epoch of the manifest in force`);
   const manifest = folder.assemble();
   const files = await withKeystore(flags.keystore, flags, suite.bls, (secrets) =>
-    folder.install(manifest, secrets, flags),
+    folder.install(manifest, secrets, { ...flags, epoch }),
   );
-  const advice = `once epoch ${epoch - 1} is sealed, the nodes switch over by themselves and write ${reconfigurationFile(successors, epoch)}; keep the old keys until then`;
+  const advice = `once ${succession.describeSwitch(epoch)}, the nodes switch over by themselves and write ${reconfigurationFile(successors, epoch)}; keep the old keys until then`;
   printStep(flags, folder, { files, consortiumId: toHex(manifest.consortiumId) }, advice);
 }
 
@@ -203,18 +206,17 @@ async function readInForce({ manifest, successors, newKey, lostShare }: StepFlag
     successors,
     suite,
   );
-  expectCanSucceed(inForce.manifest.schema);
   if ((newKey || lostShare) && !inForce.manifest.oprf)
     usageError(`${newKey ? '--new-key' : '--lost-share'}: ${NO_OPRF_KEY}`);
   return { suite, ...inForce };
 }
 
 async function openRotation(path: string, flags: StepFlags) {
-  const { suite, manifest, chain } = await readInForce(flags);
+  const { suite, ...inForce } = await readInForce(flags);
   return {
     suite,
-    chain,
-    folder: RotationFolder.open({ folder: path, shares: flags.shares }, manifest, suite),
+    inForce,
+    folder: RotationFolder.open({ folder: path, shares: flags.shares }, inForce.manifest, suite),
   };
 }
 

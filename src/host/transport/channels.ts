@@ -15,7 +15,7 @@ export const CHANNELS = [
   'log',
   'decisions',
   'matching',
-  'period-requests',
+  'consents',
 ] as const;
 
 /** One of {@link CHANNELS}. */

@@ -1,23 +1,30 @@
-/** Reads a bank's rows for a period: from the program's function, or from the source in `node.json`. */
+/** Reads a bank's rows for a reading: from the program's function, or from the source in `node.json`. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { loadAsync, rowLoader } from '../../data/records/row-loader.js';
+import { parseDay } from '../../data/schema/date.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
-import { checkValue, formatValue, type Value } from '../../data/schema/value.js';
-import { type BadRowHandler, type ExportSettings, locateExport } from '../../node/service/data-source.js';
+import { checkValue } from '../../data/schema/value.js';
+import {
+  type BadRowHandler,
+  type ExportSettings,
+  locateExport,
+  resolveDay,
+} from '../../node/service/data-source.js';
 import {
   callRecords,
   type RecordsFunction,
   type RecordsRequest,
 } from '../../node/service/records-function.js';
-import { type Book, readBook } from '../../sources/book.js';
+import { digestOf, type ExportedBook, readBook } from '../../sources/book.js';
 import { openSource } from '../../sources/open.js';
-import { inputError } from '../../system/errors.js';
-import type { BookRow } from '../core/types.js';
+import { BookBuilder } from '../../sources/table/book-builder.js';
+import { inputError, usageError } from '../../system/errors.js';
+import type { BookExport } from '../core/book/types.js';
 
-/** A bank's rows for a period, with the diagnostics from reading them. */
-export interface PeriodRows extends Pick<Book, 'balances' | 'notices'> {
-  readonly rows: readonly BookRow[];
+/** A bank's rows, with the diagnostics from reading them. */
+export interface ReadRows extends Pick<ExportedBook, 'balances' | 'notices'> {
+  readonly source: Omit<BookExport, 'day' | 'isConfirmed'>;
   /** The number of bad rows that were skipped. */
   readonly skipped: number;
 }
@@ -25,18 +32,6 @@ export interface PeriodRows extends Pick<Book, 'balances' | 'notices'> {
 /** Returns the name of the other bank if there are only two, whose rows then need not name it. */
 const onlyCounterparty = ({ banks }: Manifest, bank: string): string | undefined =>
   banks.length === 2 ? banks.find(({ id }) => id !== bank)?.id : undefined;
-
-function toBookRows(manifest: Manifest, bank: string, rows: Book['rows']): BookRow[] {
-  const { fields, id, counterparty } = matchingRules(manifest.schema);
-  const other = onlyCounterparty(manifest, bank);
-  const text = (values: readonly Value[], field: number) => formatValue(fields[field]!, values[field]!);
-  return rows.map((values) => ({
-    // Without an `id` in the rules, the open items identify a row by its contents.
-    id: id === null ? '' : text(values, id),
-    counterparty: counterparty === null ? other! : text(values, counterparty),
-    values,
-  }));
-}
 
 /**
  * Reads the bank's export, with the same readers, dialects and checks as `concordat match`.
@@ -47,25 +42,34 @@ export async function readExport(
   manifest: Manifest,
   period: number,
   onBadRow?: BadRowHandler,
-): Promise<PeriodRows> {
+): Promise<ReadRows> {
   const { schema } = manifest;
   const { table, expectUnchanged } = locateExport(settings, schema, period);
+  const data = settings.data!;
+  const kind = data.export ?? inputError('node.json', 'it has no "data.export"');
+  const from = resolveDay(data.from, settings);
   const source = await openSource(table.file, { dialect: table.dialect, schema });
   const counterparty = onlyCounterparty(manifest, settings.bank);
-  const { rows, badRows, balances, notices } = await readBook(schema, source, {
+  const { rows, badRows, balances, notices, digest } = await readBook(schema, source, {
     skipBadRows: true,
     counterparty,
+    cancelledWhere: data.cancelledWhere,
   });
   expectUnchanged();
   for (const row of badRows) onBadRow?.(row);
   const [bad] = badRows;
-  if (bad && !settings.data?.skipBadRows)
+  if (bad && !data.skipBadRows)
     inputError(bad.file, `${bad.reason}; data.skipBadRows leaves such rows out`, { line: bad.line });
-  return { rows: toBookRows(manifest, settings.bank, rows), balances, notices, skipped: badRows.length };
+  return {
+    source: { kind, rows, digest: digest(), from: from === undefined ? null : parseDay(from) },
+    balances,
+    notices,
+    skipped: badRows.length,
+  };
 }
 
 /**
- * Gets the rows from the program's function.
+ * Gets the rows from the program's function, which returns all live ones.
  * @throws `RECORDS_FAILED`
  */
 export function readProgramRows(
@@ -73,15 +77,18 @@ export function readProgramRows(
   request: RecordsRequest,
   manifest: Manifest,
   bank: string,
-): Promise<PeriodRows> {
+): Promise<ReadRows> {
   const { schema } = manifest;
   return callRecords(records, request, manifest, 'period', async (objects) => {
-    const rows: (readonly Value[])[] = [];
+    const builder = new BookBuilder(matchingRules(schema), onlyCounterparty(manifest, bank) ?? '');
+    const { rows } = builder;
     const load = rowLoader(schema, {}, (values) => {
       for (const [index, field] of schema.fields.entries()) checkValue(field, values[index]!);
-      rows.push(values);
+      const line = rows.length + 1;
+      const problem = builder.add({ line, cells: [] }, [...values]);
+      if (problem) usageError(`row ${line}: ${problem}`);
     });
     await loadAsync(objects as Iterable<object>, load, request.signal);
-    return { rows: toBookRows(manifest, bank, rows), balances: [], notices: [], skipped: 0 };
+    return { source: { kind: 'full', rows, digest: digestOf(rows) }, balances: [], notices: [], skipped: 0 };
   });
 }

@@ -1,46 +1,51 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { loadSqlite } from '../../host/storage/sqlite.js';
+import { matchingRules } from '../../data/schema/matching/compile.js';
 import { type Inspection, isAbsent, trialRead } from '../../node/service/inspection.js';
 import type { CreateJobs } from '../../node/service/job.js';
-import { checkReplica } from '../../replication/node/inspect.js';
 import { ReplicationJob } from '../../replication/node/job.js';
-import { needsLog, periodMachine } from '../core/period/machine.js';
+import { existsSync } from '../../system/files.js';
 import { readExport } from './book-reader.js';
 import { MatchingJob } from './job.js';
-import { hasMatchingStore } from './store.js';
-import { expectMatchingManifest, refuseSuccession } from './terms.js';
+import { newestSummary } from './period-folder.js';
+import { bookFile } from './store.js';
+import { expectMatchingManifest, NO_LOG } from './terms.js';
 
 /** Checks what bilateral matching needs and cannot work with, and returns the function that creates its jobs. */
 export async function inspectMatching(inspection: Inspection): Promise<CreateJobs> {
-  const { checked, consortium, suite, options } = inspection;
-  const { manifest, previous } = consortium!;
+  const { checked, consortium, options } = inspection;
+  const { manifest } = consortium!;
   const { replication, directory } = checked.valid;
   await checked.check('manifest', () => expectMatchingManifest(manifest));
-  if (previous) await checked.check('successors', refuseSuccession);
-  if (replication?.machine)
-    checked.report('replication.machine', 'must be left out, because matching runs its own state machine');
-  if (directory && options.log !== 'new' && !hasMatchingStore(directory))
+  if (replication?.machine) checked.report('replication.machine', `must be left out: ${NO_LOG}`);
+  if (directory && !options.log && !existsSync(bookFile(directory)))
     checked.report(
       'directory',
-      `${directory} has no open items: mount it, or start once with --log new if this bank has never matched. Lost open items cannot be recovered (docs/guides/run-matching.md)`,
+      `${directory} has no book: mount it; or start once with --log new if this bank has never matched, else with --log lost`,
     );
-  if (needsLog(manifest)) {
-    await checked.check('manifest', loadSqlite);
-    await checkReplica(checked, options);
-  }
   await checkRecords(inspection, manifest);
-  return (context) => {
-    const log = new ReplicationJob(context, needsLog(manifest) ? periodMachine(manifest, suite) : undefined);
-    return [new MatchingJob(context, log), log];
-  };
+  // Decisions may run beside matching.
+  return (context) => [new MatchingJob(context), new ReplicationJob(context, undefined)];
 }
 
-async function checkRecords({ checked, options, epoch }: Inspection, manifest: Manifest): Promise<void> {
-  const { data } = checked.valid;
+async function checkRecords({ checked, options }: Inspection, manifest: Manifest): Promise<void> {
+  const { data, results } = checked.valid;
   if (!options.records && !options.embedded && isAbsent(checked, 'data'))
     checked.report('data', 'is missing; matching needs data, or the option records of openBank');
-  if (data?.publication) checked.report('data.publication', 'does not apply to matching');
-  if (!data || !options.thorough) return;
+  if (!data) return;
+  if (data.publication) checked.report('data.publication', 'does not apply to matching');
+  if (!data.export)
+    checked.report(
+      'data.export',
+      'is missing: write "full" if each export has all live rows, or "additions" if it has only new and amended ones',
+    );
+  if (data.from !== undefined && data.export === 'additions')
+    checked.report('data.from', 'applies only to a full export');
+  else if (data.from !== undefined && matchingRules(manifest.schema).date === null)
+    checked.report('data.from', 'needs "matching.date" in the schema');
+  if (!options.thorough || !data.export) return;
   const { settings, onBadRow } = trialRead(checked);
-  await checked.check('data.source', () => readExport(settings, manifest, Math.max(1, epoch), onBadRow));
+  const newest = results ? await checked.check('results', () => newestSummary(results)) : null;
+  await checked.check('data.source', () =>
+    readExport(settings, manifest, (newest?.period ?? 0) + 1, onBadRow),
+  );
 }

@@ -1,144 +1,202 @@
-/** The job of bilateral matching. It adapts `NodePeriods` to the service, and never leaves its manifest. */
+/** The job of bilateral matching. It opens the book, `NodePeriods` and a `ManifestChange` for each session. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeFrame } from '../../host/transport/channels.js';
 import type { MainPanel } from '../../node/operator/panel.js';
 import { ResultWriter } from '../../node/reconciliation/result-writer.js';
 import { storeFolder } from '../../node/service/config.js';
-import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../../node/service/job.js';
-import { epochsWith } from '../../node/service/reconfiguration.js';
+import type {
+  JobContext,
+  MainJob,
+  OpenJobOptions,
+  ReadSuccessor,
+  StopCondition,
+  Tick,
+} from '../../node/service/job.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { BankStore, type LogState } from '../../node/storage/store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
-import type { ReplicationJob } from '../../replication/node/job.js';
+import { usageError } from '../../system/errors.js';
+import type { SqliteBookStore } from './book-store.js';
+import { ManifestChange } from './manifest-change.js';
+import type { PeriodSummary } from './period-folder.js';
 import { NodePeriods } from './periods.js';
 import { periodsPanel } from './periods-panel.js';
-import { createMatchingStore } from './store.js';
-import { refuseSuccession } from './terms.js';
+import { openBookStore } from './store.js';
+import { expectMatchingManifest } from './terms.js';
 
-/** The periods of a node, over the replica of another job. */
+/** The parts of a session, as far as they have been opened. */
+interface Session {
+  readonly options: OpenJobOptions;
+  /** Matching signs nothing into the bank's store, but its lock keeps a second process out. */
+  lock?: BankStore;
+  store?: SqliteBookStore;
+  change?: ManifestChange;
+}
+
+/** The matching of a node, through all its manifests. */
 export class MatchingJob implements MainJob {
   readonly name = 'matching';
   readonly unit = 'period';
-  readonly channels = ['matching', 'period-requests'] as const;
-  readonly mayLeave = false;
+  readonly quorum = 2;
+  readonly channels = ['matching', 'consents', 'succession'] as const;
   readonly panel: MainPanel;
   readonly schedule: Schedule;
+  /** The configuration of the latest session. */
+  consortium: ConsortiumConfiguration;
   readonly #results: ResultWriter;
-  /** The open session. Matching signs nothing into the bank's store, but its lock keeps a second process out. */
-  #session: { readonly options: OpenJobOptions; readonly store: BankStore } | null = null;
-  #running: NodePeriods | null = null;
+  #session: Session | null = null;
   /** The periods of the latest session, which are kept after its end for the status. */
-  #latest: NodePeriods | null = null;
+  #periods: NodePeriods | null = null;
+  /** The summary of the last reading that this process has offered. */
+  #served: PeriodSummary | null = null;
 
   /** @throws `INPUT_UNREADABLE` */
-  constructor(
-    private readonly context: JobContext,
-    private readonly replication: ReplicationJob,
-  ) {
-    const { config } = context.setup;
+  constructor(private readonly context: JobContext) {
+    const { config, consortium } = context.setup;
+    this.consortium = consortium;
     this.#results = new ResultWriter(config);
     this.schedule = cronSchedule(config.epochs, this.#results.progress.since);
-    this.panel = periodsPanel(context.monitor, () => this.#latest);
-    replication.onStateChanged = () => this.#running?.onLogChanged();
+    this.panel = periodsPanel(context.monitor, () => ({
+      consortium: this.consortium,
+      periods: this.#periods,
+      consenting: this.#session?.change?.consenting ?? null,
+    }));
   }
 
   get current(): number {
-    return this.#latest?.period ?? Math.max(1, this.published);
+    return this.#periods?.current ?? 1;
   }
 
   get requestable(): number {
-    return this.current;
+    return this.#periods!.next;
   }
 
   get published(): number {
-    return this.#results.progress.published;
+    return this.current;
   }
 
   get unwritten(): number {
-    return this.#latest?.hasUnwritten ? 1 : 0;
+    return this.#periods?.isFolderDue ? 1 : 0;
   }
 
   get hasCompleteResult(): boolean {
-    return this.#latest?.hasMatched ?? false;
+    return this.#served !== null && this.#served.confirmed.length > 0;
   }
 
   get notReadyReason(): string | null {
-    return this.#latest?.notReadyReason ?? null;
+    return this.#periods?.notReadyReason ?? null;
+  }
+
+  get mayLeave(): boolean {
+    return !this.#session!.change!.isLingering;
   }
 
   async expectedLog(): Promise<LogState> {
-    return 'existing';
+    return 'init';
   }
 
   async open(options: OpenJobOptions): Promise<void> {
-    const { config } = options.service;
+    const { setup } = this.context;
+    const { directory, bank } = setup.config;
     const { manifest, chain } = options.consortium;
-    const directory = storeFolder(config.directory, chain.epoch);
-    const store = await BankStore.open({
-      directory,
+    const session: Session = { options };
+    this.#session = session;
+    this.consortium = options.consortium;
+    session.lock = await BankStore.open({
+      directory: storeFolder(directory, chain.epoch),
       manifest,
-      bank: config.bank,
+      bank,
       chain,
       log: options.bankLog,
     });
-    this.#session = { options, store };
+    const store = openBookStore(directory);
+    session.store = store;
+    const change = new ManifestChange(setup, options);
+    session.change = change;
+    const periods = new NodePeriods({
+      ...options,
+      setup,
+      store,
+      results: this.#results,
+      schedule: this.schedule,
+    });
+    this.#periods = periods;
     await options.transport.start((from, bytes) => {
       const { channel, message } = decodeFrame(bytes);
-      this.#running?.receive(from, channel!, message);
+      if (channel === 'matching') periods.receive(from, message);
+      else change.receive(from, channel!, message);
     });
-    if (options.statedLog === 'new') await createMatchingStore({ ...config, manifest });
+    await change.start();
   }
 
   async resume(): Promise<void> {
-    const { service, secrets, transport, links } = this.#session!.options;
-    this.#running = await NodePeriods.open({
-      setup: this.context.setup,
-      dependencies: { ...service, results: this.#results, schedule: this.schedule },
-      secrets,
-      replica: this.replication.replica,
-      send: transport.send,
-      linked: () => links.linked(),
-    });
-    this.#latest = this.#running;
-    await this.#running.start();
+    // Of the stored progress, only the start of the schedule is used. The book counts the readings.
     this.#results.save();
+    this.#periods!.resume();
+  }
+
+  resend(): void {
+    this.#periods?.resend();
+    this.#session?.change?.resend();
   }
 
   async tick({ isStopping }: Tick): Promise<void> {
-    this.#running!.tick(!isStopping);
+    await this.#session!.change!.tick();
+    if (!isStopping) this.#periods!.tick();
   }
 
   publish(onWritten: () => void): void {
-    if (this.#running?.publish()) onWritten();
+    const summary = this.#periods?.publish();
+    if (!summary) return;
+    this.#served = summary;
+    onWritten();
   }
 
   prune(): void {
-    this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
+    this.#results.prune((period) => this.context.log.write('info', 'results pruned', { period }), {
+      published: this.published,
+      sealNames: /^pair-.+\.json$/,
+    });
   }
 
   hasReached({ once = false, until = Number.POSITIVE_INFINITY }: StopCondition): boolean {
-    return (once && this.#running!.hasServed) || this.published > until;
+    if (once) return this.#served !== null || this.#periods!.hasFailed;
+    return this.published > until;
   }
 
   isNeeded(): boolean {
-    return this.#running!.isNeeded;
+    return this.#periods!.isNeeded || !this.mayLeave;
   }
 
-  async propose(): Promise<void> {
-    if (epochsWith(this.context.setup.config.successors, 'manifest').length > 0) refuseSuccession();
+  expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
+    expectMatchingManifest(successor);
+    // A result names its manifest by id alone, so an id must not come back with retired keys.
+    if (
+      configurationsUpTo(consortium).some(({ manifest }) =>
+        equalBytes(manifest.consortiumId, successor.consortiumId),
+      )
+    )
+      usageError('the consortium has already run under this manifest');
+  }
+
+  propose(read: ReadSuccessor): Promise<void> {
+    return this.#session!.change!.propose(read);
   }
 
   async close(): Promise<void> {
-    const periods = this.#running;
     const session = this.#session;
-    this.#running = null;
     this.#session = null;
+    this.#periods?.close();
     try {
-      await periods?.close();
+      await session?.change?.close();
       await session?.options.transport.stop();
     } finally {
+      session?.store?.close();
       this.#results.state.close();
-      await session?.store.close();
+      await session?.lock?.close();
     }
   }
 }

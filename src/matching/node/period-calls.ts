@@ -2,51 +2,55 @@
 
 import { basename, join } from 'node:path';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { bankError } from '../../node/service/bank-error.js';
 import { expectNumberOf, type HandleContext } from '../../node/service/handle.js';
 import type { NodeSetup } from '../../node/service/job.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { asInput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { readInput, readJson } from '../../system/input.js';
-import { checkPeriodSeal, periodSealDocument } from '../core/period/seal.js';
-import {
-  checkMatchReceipt,
-  type MatchReceiptDocument,
-  matchReceipt,
-  matchReceiptDocument,
-} from '../core/receipt.js';
+import { readInput } from '../../system/input.js';
+import { checkPairResult } from '../core/pair/document.js';
+import { issueMatchReceipt, type MatchReceiptDocument } from '../core/receipt.js';
 import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
-import { readPeriodSummary } from './period-folder.js';
+import type { MatchingJob } from './job.js';
+import { configurationOf, readPeriodSummary } from './period-folder.js';
 import type { PeriodCalls, PeriodResult } from './period-types.js';
 import { readRows } from './rows-file.js';
+import { confirmExport } from './store.js';
+
+const manifestsOf = (latest: ConsortiumConfiguration) =>
+  configurationsUpTo(latest).map(({ manifest }) => manifest);
 
 /** Returns the `periods` of a bank. */
 export function periodCalls(bank: HandleContext): PeriodCalls {
-  function expectPeriods(): void {
-    if (!bank.job('matching')) usageError('bank.periods needs a schema with "matching"');
-  }
+  const expectPeriods = (): MatchingJob =>
+    bank.job<MatchingJob>('matching') ?? usageError('bank.periods needs a schema with "matching"');
   return {
     request: async ({ signal } = {}) => {
       expectPeriods();
       return bank.request(signal);
     },
-    results: ({ after, signal } = {}) => {
+    confirm: async (digest) => {
       expectPeriods();
+      bank.expectOpen();
+      confirmExport(bank.setup().config.directory, digest);
+    },
+    results: ({ after, signal } = {}) => {
+      const job = expectPeriods();
       if (after !== undefined) expectNumberOf('after', after, -1, 'a period');
       return bank.resultsAfter(
         after,
-        (wanted) => nextPeriod(bank.setup(), wanted),
+        (wanted) => nextPeriod(bank.setup(), job.consortium, wanted),
         ({ period }) => period,
         signal,
       );
     },
     receipt: async ({ period, match }) => {
-      expectPeriods();
+      const job = expectPeriods();
       expectNumberOf('period', period, 1, 'a period');
       expectNumberOf('match', match, 1, 'a match');
-      return periodReceipt(bank.setup(), period, match);
+      return periodReceipt(bank.setup(), job.consortium, period, match);
     },
   };
 }
@@ -55,26 +59,25 @@ export function periodCalls(bank: HandleContext): PeriodCalls {
  * Returns the first period from `wanted` on or, for null, the oldest one. Returns null if there is none yet.
  * @throws `RESULT_PRUNED`, `INPUT_UNREADABLE`
  */
-function nextPeriod({ config, consortium, suite }: NodeSetup, wanted: number | null): PeriodResult | null {
+function nextPeriod(
+  { config, suite }: NodeSetup,
+  latest: ConsortiumConfiguration,
+  wanted: number | null,
+): PeriodResult | null {
   const folder = epochFolders(config.results).find((path) => Number(basename(path)) >= (wanted ?? 0));
   if (folder === undefined) return null;
-  const { manifest } = consortium;
-  const { period, previous, sealed, confirmed, unconfirmed } = readPeriodSummary(folder);
-  if (wanted !== null && previous !== null && previous >= wanted)
+  const summary = readPeriodSummary(folder);
+  const { period, confirmed, unconfirmed } = summary;
+  if (wanted !== null && period > Math.max(1, wanted))
     throw bankError(
-      { code: 'RESULT_PRUNED', epoch: previous, next: period },
-      `this bank has pruned period ${previous}; its next result is that of period ${period}`,
+      { code: 'RESULT_PRUNED', epoch: period - 1, next: period },
+      `this bank has pruned period ${period - 1}; its next result is that of period ${period}`,
     );
-  const file = join(folder, 'seal.json');
-  const seal = sealed ? asInput(file, () => checkPeriodSeal(manifest, readJson(file), suite)) : null;
-  return {
-    period,
-    seal: seal && periodSealDocument(manifest, seal),
-    manifest: manifestDocument(manifest),
-    confirmed,
-    unconfirmed,
-    ...readRows(manifest.schema, folder),
-  };
+  const { manifest } = configurationOf(latest, summary, folder);
+  const lists = readRows(manifest.schema, folder);
+  for (const result of lists.results)
+    asInput(folder, () => checkPairResult(manifestsOf(latest), result, suite));
+  return { period, manifest: manifestDocument(manifest), confirmed, unconfirmed, ...lists };
 }
 
 /**
@@ -82,25 +85,19 @@ function nextPeriod({ config, consortium, suite }: NodeSetup, wanted: number | n
  * @throws `RESULT_UNAVAILABLE`, `USAGE_INVALID`, `INPUT_UNREADABLE`
  */
 function periodReceipt(
-  { config, consortium, suite }: NodeSetup,
+  { config, suite }: NodeSetup,
+  latest: ConsortiumConfiguration,
   period: number,
   match: number,
 ): MatchReceiptDocument {
   const folder = epochFolder(config.results, period);
-  if (!existsSync(join(folder, 'seal.json')))
+  if (!existsSync(folder))
     throw bankError(
       { code: 'RESULT_UNAVAILABLE', epoch: period },
-      `this bank has no sealed result of period ${period}`,
+      `this bank has no result of period ${period}`,
     );
-  const { manifest } = consortium;
   const file = join(folder, PROOFS_FILE);
   const found = asInput(file, () => findMatch(readInput(file, MAX_PROOFS_BYTES), match));
   if (typeof found === 'number') usageError(`period ${period} has no match ${match}, but only ${found}`);
-  return asInput(folder, () => {
-    const seal = checkPeriodSeal(manifest, readJson(join(folder, 'seal.json')), suite);
-    const proof = matchReceipt(matchingRules(manifest.schema), found.source, found.leaf);
-    const receipt = matchReceiptDocument(manifest, seal, proof);
-    checkMatchReceipt(manifest, receipt, suite);
-    return receipt;
-  });
+  return asInput(folder, () => issueMatchReceipt(manifestsOf(latest), found.source, found.leaf, suite));
 }

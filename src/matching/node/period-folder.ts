@@ -1,48 +1,57 @@
 /**
- * The results of a matching node. Each period has a folder in `results`, named like that of an epoch, which appears by
- * one rename and never changes. It holds {@link PERIOD_FILE}, `seal.json`, the party's files of `concordat match`, and
- * the files of the break ledger.
+ * The results of a matching node. Each reading of the export has a folder in `results`, named like that of an epoch, which
+ * appears by one rename and never changes. It holds {@link PERIOD_FILE}, the party's files of `concordat match`, and the
+ * files of the break ledger.
  */
 
 import { join } from 'node:path';
 import * as v from 'valibot';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { readJsonAs } from '../../node/ledger/files.js';
+import { matchingRules } from '../../data/schema/matching/compile.js';
+import { epochFolders, readJsonAs } from '../../node/ledger/files.js';
 import { naturalNumber } from '../../node/ledger/observations.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { jsonText } from '../../report/text/formats.js';
+import { inputError } from '../../system/errors.js';
 import type { OutputFiles } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
-import type { OpenItems } from '../core/open-items.js';
-import { periodSealDocument } from '../core/period/seal.js';
-import type { PeriodEnd } from '../core/period/types.js';
+import type { Book } from '../core/book/book.js';
+import { reconcilingMatches } from '../core/pair/body.js';
+import type { PairStatus } from '../core/pair/chain.js';
+import type { CoSignedPair } from '../core/pair/result.js';
 import { partyFiles } from '../report/party-files.js';
 import { periodLedgerFiles } from './period-breaks.js';
 import { ROWS_FILE, rowLines } from './rows-file.js';
-import type { ItemsHeader } from './store.js';
+import type { Reading } from './store.js';
 
-/** The file with this bank's summary of a period. */
+/** The file with this bank's summary of a reading. */
 const PERIOD_FILE = 'period.json';
-
-const DAY_MS = 86_400_000;
 
 const summaryShape = v.object({
   version: v.literal(1),
   consortiumId: v.string(),
+  /** The number of the manifest in force, from 0. */
+  manifest: naturalNumber,
+  /** The number of the reading. Each pair counts its own periods. */
   period: naturalNumber,
-  /** The period of this bank's folder before, if any. A bank has none for a period that it missed entirely. */
-  previous: v.nullable(naturalNumber),
   bank: v.string(),
   written: v.pipe(v.string(), v.isoTimestamp()),
-  /** Whether the folder has a `seal.json`. */
-  sealed: v.boolean(),
-  /** The numbers of rows that the bank read and skipped, or null if it sat the period out. */
-  read: v.nullable(v.object({ rows: naturalNumber, skipped: naturalNumber })),
+  /** The numbers of rows that the bank read and skipped, and of those that changed its book. */
+  read: v.object({
+    rows: naturalNumber,
+    skipped: naturalNumber,
+    added: naturalNumber,
+    amended: naturalNumber,
+    cancelled: naturalNumber,
+  }),
+  /** The results that were co-signed since the folder before. */
+  results: v.array(v.object({ counterparty: v.string(), period: naturalNumber })),
+  /** The counterparties with which a result reflects this reading. */
   confirmed: v.array(v.string()),
   unconfirmed: v.array(v.object({ counterparty: v.string(), reason: v.string() })),
-  /** The number of this bank's rows that the period reconciled. */
+  /** The number of this bank's rows that those results reconciled. */
   reconciled: naturalNumber,
-  /** The number of this bank's rows that are open after the period. */
+  /** The number of this bank's rows that are open after them. */
   open: naturalNumber,
 });
 
@@ -56,59 +65,89 @@ export type PeriodSummary = v.InferOutput<typeof summaryShape>;
 export const readPeriodSummary = (folder: string): PeriodSummary =>
   readJsonAs(summaryShape, join(folder, PERIOD_FILE));
 
+/** Returns the summary in the newest folder of the results, if there is one. */
+export function newestSummary(results: string): PeriodSummary | null {
+  const newest = epochFolders(results).at(-1);
+  return newest === undefined ? null : readPeriodSummary(newest);
+}
+
 /**
- * Applies the end of a period to the open items, and returns its summary and the files of its folder.
- * @param header the header of the open items before the period's end
- * @throws `OPEN_ITEMS_INVALID`
+ * Returns the configuration, up to the latest, that a summary or a result names.
+ * @throws `INPUT_UNREADABLE` for `file`
  */
-export function applyPeriod(
-  manifest: Manifest,
-  items: OpenItems,
-  end: PeriodEnd,
-  header: ItemsHeader,
-  style: { readonly unmaskedBreaks: boolean },
-): { readonly summary: PeriodSummary; readonly files: OutputFiles } {
-  const { period, seal } = end;
-  const members = manifest.banks.map(({ id }) => id);
-  const outcomes = end.confirmed.map(({ outcome }) => outcome);
-  const read = header.read?.period === period ? header.read : null;
-  for (const outcome of outcomes) items.apply(outcome);
-  const reconciling = outcomes.flatMap(({ matches, side }) =>
-    matches.matches.map((match) => (match.kind === 'with-differences' ? 0 : match[side].length)),
+export const configurationOf = (
+  latest: ConsortiumConfiguration,
+  { consortiumId }: { readonly consortiumId: string },
+  file: string,
+): ConsortiumConfiguration =>
+  configurationsUpTo(latest).find(({ manifest }) => toHex(manifest.consortiumId) === consortiumId) ??
+  inputError(
+    file,
+    'it has a result of an unknown manifest: restore the folder of successors, or move another consortium’s results away',
   );
-  const breaks = items.breaks(members);
-  const now = new Date(wallTime());
+
+/** A reading on which no pair is still at work. */
+interface FinishedReading {
+  readonly consortium: ConsortiumConfiguration;
+  readonly book: Book;
+  readonly reading: Reading;
+  /** The results that no folder has yet. */
+  readonly signed: readonly CoSignedPair[];
+  readonly pairs: readonly PairStatus[];
+}
+
+/** Returns the files of a reading's folder. */
+export function readingFiles(
+  { consortium, book, reading, pairs, signed: unreported }: FinishedReading,
+  style: { readonly unmaskedBreaks: boolean; readonly directory: string },
+): OutputFiles {
+  const { manifest, chain } = consortium;
+  const { number: period, rows, skipped, added, amended, cancelled, answered } = reading;
+  const members = manifest.banks.map(({ id }) => id);
+  const signed = book.isOutdated ? [] : unreported;
+  // A late result may have been signed under an earlier manifest, with other passes.
+  const rulesOf = ({ result }: CoSignedPair) =>
+    matchingRules(
+      configurationOf(consortium, { consortiumId: toHex(result.consortiumId) }, style.directory).manifest
+        .schema,
+    );
+  const reconciled = signed.flatMap(({ outcome }) =>
+    reconcilingMatches(outcome).map((match) => match[outcome.side].length),
+  );
+  const unconfirmed = pairs
+    .filter(({ counterparty }) => !answered.includes(counterparty))
+    .map(({ counterparty, problem }) => ({ counterparty, reason: problem ?? 'PAIR_NO_ANSWER' }));
+  const breaks = book.breaks(members);
   const summary: PeriodSummary = {
     version: 1,
     consortiumId: toHex(manifest.consortiumId),
+    manifest: chain.epoch,
     period,
-    previous: header.applied || null,
-    bank: items.bank,
-    written: now.toJSON(),
-    sealed: seal !== null,
-    read: read && { rows: read.rows, skipped: read.skipped },
-    confirmed: outcomes.map(({ counterparty }) => counterparty),
-    unconfirmed: end.unconfirmed.map(({ counterparty, reason }) => ({ counterparty, reason })),
-    reconciled: reconciling.reduce((sum, count) => sum + count, 0),
-    open: breaks.reduce((sum, { kind, ours }) => sum + (kind === 'changed' ? 0 : ours.length), 0),
+    bank: book.bank,
+    written: new Date(wallTime()).toJSON(),
+    read: { rows, skipped, added, amended, cancelled },
+    results: signed.map(({ outcome }) => ({ counterparty: outcome.counterparty, period: outcome.period })),
+    confirmed: answered.toSorted(),
+    unconfirmed,
+    reconciled: reconciled.reduce((sum, count) => sum + count, 0),
+    open: breaks.reduce((sum, { match, ours }) => sum + (match ? 0 : ours.length), 0),
   };
   const files = partyFiles(
     {
       schema: manifest.schema,
-      party: items.bank,
+      book,
       members,
       period,
-      outcomes,
-      sealed: end,
-      rows: items,
-      today: BigInt(Math.floor(now.getTime() / DAY_MS)),
-      balances: read?.balances,
-      notices: read?.notices,
+      pairs: signed,
+      rulesOf,
+      today: BigInt(reading.day),
+      balances: reading.balances,
+      notices: reading.notices,
     },
     style,
   );
-  for (const [name, text] of periodLedgerFiles(items, period, members)) files.set(name, text);
-  files.set(ROWS_FILE, rowLines(manifest.schema, outcomes, breaks));
-  if (seal) files.set('seal.json', jsonText(periodSealDocument(manifest, seal)));
-  return { summary, files: files.set(PERIOD_FILE, jsonText(summary)) };
+  for (const [name, text] of periodLedgerFiles({ book, manifest, period, day: reading.day, results: signed }))
+    files.set(name, text);
+  files.set(ROWS_FILE, rowLines(book, signed, rulesOf, breaks));
+  return files.set(PERIOD_FILE, jsonText(summary));
 }

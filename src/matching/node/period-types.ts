@@ -3,8 +3,8 @@
 import type { ManifestDocument } from '../../consortium/manifest/documents.js';
 import type { Row } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import type { MatchBreakKind } from '../core/open-items.js';
-import type { PeriodSealDocument } from '../core/period/seal.js';
+import type { MatchBreakKind } from '../core/book/types.js';
+import type { PairResultDocument } from '../core/pair/document.js';
 import type { MatchReceiptDocument } from '../core/receipt.js';
 import type { MatchKind } from '../core/types.js';
 
@@ -32,6 +32,8 @@ export interface PeriodRows<S extends Schema = Schema> {
 export interface PeriodMatch<S extends Schema = Schema> extends PeriodRows<S> {
   /** The number of the match in this bank's result, from 1, as in `matched.csv`. A receipt is requested by it. */
   readonly number: number;
+  /** The counterparty, the pair's period and the match's place in it, as in `south/3/0`. A withdrawal names it so. */
+  readonly id: string;
   /** The way in which the rows were matched. It is never `with-differences`, which is a break. */
   readonly kind: MatchKind;
   /** The name of the pass that matched them. */
@@ -49,35 +51,44 @@ export interface PeriodBreak<S extends Schema = Schema> extends PeriodRows<S> {
   readonly kind: MatchBreakKind;
   /** The names of the fields that differ by more than the rules allow. */
   readonly differences: readonly string[];
-  /** The period in which this bank first saw the oldest of the rows. */
-  readonly since: number;
+  /** The day on which this bank first saw the oldest of the rows, as `yyyy-mm-dd`. */
+  readonly since: string;
 }
 
 /**
- * A period of bilateral matching as one bank has it. `JSON.stringify` accepts it. Sensitive values are not redacted.
- * The rows are this bank's own record, and are not checked against the seal when they are read: a receipt proves one.
+ * The outcome of one reading of a bank's rows. `JSON.stringify` accepts it. Sensitive values are not redacted.
+ * The rows are this bank's own record, and are not checked against the signatures when they are read: a receipt proves one.
  *
  * @category Running a bank
  * @experimental
  */
 export interface PeriodResult<S extends Schema = Schema> {
-  /** The number of the period, from 1. Pass it as `after` to resume with the next one. */
+  /** The number of the reading, from 1. Pass it as `after` to resume with the next one. */
   readonly period: number;
-  /** The contents of `seal.json`, for `verifyPeriodSeal`. It may be null if no pair of this bank was confirmed. */
-  readonly seal: PeriodSealDocument | null;
-  /** The manifest, for `verifyPeriodSeal` and `verifyMatchReceipt`. */
+  /** The results that were co-signed since the reading before, for `verifyPairResult`. A restart dissolves all earlier matches of its pair. */
+  readonly results: readonly PairResultDocument[];
+  /** The manifest in force, for `verifyPairResult` and `verifyMatchReceipt`. A late result may name its predecessor. */
   readonly manifest: ManifestDocument;
-  /** The names of the banks whose result with this one has effect. */
+  /** The names of the banks with which a result reflects this reading. */
   readonly confirmed: readonly string[];
-  /** The other banks. The rows with them stay open. */
+  /** The other banks. If one answers later, the next reading has that result. */
   readonly unconfirmed: readonly {
     /** The name of the bank. */
     readonly counterparty: string;
-    /** `sat-out`, `counterparty-sat-out`, `incomplete`, `not-sealed`, or the code with which the pair failed. */
+    /** A code such as `PAIR_NO_ANSWER`. */
     readonly reason: string;
   }[];
-  /** The matches of this period. A row is in no later match, unless a manual match of it is reversed. */
+  /** The new matches of those results. */
   readonly matches: readonly PeriodMatch<S>[];
+  /** The matches that those results have withdrawn. Apply them after `matches`, of which they may name one. */
+  readonly withdrawals: readonly (Pick<PeriodMatch<S>, 'id' | 'counterparty' | 'theirs'> & {
+    /** The shared fields of this bank's rows, as they were matched. */
+    readonly ours: readonly Partial<Row<S>>[];
+    /** The banks that asked for the withdrawal. */
+    readonly by: 'us' | 'them' | 'both';
+  })[];
+  /** The open rows that wait for people to confirm their match. */
+  readonly proposals: readonly Omit<PeriodBreak<S>, 'kind' | 'since'>[];
   /** All breaks that are open after this period, including those of earlier ones. */
   readonly breaks: readonly PeriodBreak<S>[];
 }
@@ -90,14 +101,19 @@ export interface PeriodResult<S extends Schema = Schema> {
  */
 export interface PeriodCalls<S extends Schema = Schema> {
   /**
-   * Requests the next period, and returns its number without waiting for it. The banks read their rows once f + 1 of
-   * them have asked. While a period runs, the request is for that one. A request does not survive a restart.
+   * Requests a reading, and returns its number without waiting for it. `records` must then return all live rows: one that
+   * is absent is cancelled. A pair matches once both of its banks have read. A request does not survive a restart.
    * @throws `BANK_CLOSED`
    */
   request(options?: { readonly signal?: AbortSignal | undefined }): Promise<number>;
   /**
-   * Yields the periods in order, and waits for further ones, as `results` does for epochs. It leaves out only periods
-   * that the bank missed entirely, in which none of its rows was matched.
+   * Lets the bank take in rows that it has held back, because they would cancel many others.
+   * @param digest the `digest` of the error `EXPORT_UNCONFIRMED`, which `onError` receives
+   * @throws `BANK_CLOSED`, `OUTPUT_FAILED`
+   */
+  confirm(digest: string): Promise<void>;
+  /**
+   * Yields the readings in order, and waits for further ones, as `results` does for epochs.
    * @throws `RESULT_PRUNED` if `keepResults` has removed a period after `after`; `INPUT_UNREADABLE`
    */
   results(options?: {
@@ -106,7 +122,7 @@ export interface PeriodCalls<S extends Schema = Schema> {
   }): AsyncGenerator<PeriodResult<S>, void>;
   /**
    * Returns a proof that both parties matched the rows of one match, for `verifyMatchReceipt`. It shows their shared
-   * fields, and no other row.
+   * fields, and no other row. It does not show that the match still stands.
    * @param options `match` is the `number` of one of the period's `matches`
    * @throws `RESULT_UNAVAILABLE` if the bank has no such period; `USAGE_INVALID` if that has no such match
    */

@@ -13,68 +13,94 @@ import {
 } from '../../node/operator/panel.js';
 import type { ResultReader } from '../../node/operator/result-reader.js';
 import { EPOCHS_PER_PAGE, pager, peersSection, tile } from '../../node/operator/view.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
 import { existsSync } from '../../system/files.js';
-import type { MatchingStatus } from '../core/period/types.js';
-import { type PeriodSummary, readPeriodSummary } from './period-folder.js';
+import { PAIR_PROBLEMS, type PairStatus } from '../core/pair/chain.js';
+import { readPeriodSummary } from './period-folder.js';
+import type { NodePeriods } from './periods.js';
 
-/** The state of a node, with that of its periods. */
-interface PeriodStatus extends NodeStatus {
-  /** The position in bilateral matching, and the summary of the newest period. */
-  readonly periods: { readonly status: MatchingStatus; readonly last: PeriodSummary | null } | null;
+/** The state of the matching job. */
+interface JobStatus {
+  readonly consortium: ConsortiumConfiguration;
+  readonly periods: Pick<NodePeriods, 'phase' | 'pairs' | 'last' | 'notReadyReason'> | null;
+  /** The number of banks that consent to this bank's next manifest, if it has one. */
+  readonly consenting: number | null;
 }
 
+type PeriodStatus = NodeStatus & JobStatus;
+
 /** Returns the panel of the matching job. */
-export function periodsPanel(monitor: Monitor, periods: () => PeriodStatus['periods']): MainPanel {
-  const status = (): PeriodStatus => ({ ...monitor.status(), periods: periods() });
+export function periodsPanel(monitor: Monitor, job: () => JobStatus): MainPanel {
+  const status = (): PeriodStatus => ({ ...monitor.status(), ...job() });
   return {
     routes: [],
-    files: periodFiles,
+    files: () => servedFiles(job()),
     render: (listing) => periodsContent(monitor, status(), listing),
     measure: (metrics) => measurePeriods(metrics, status()),
   };
 }
 
-/** The phases of a period, in order, with their meaning for the operator. */
-const PERIOD_PHASES: Readonly<Record<MatchingStatus['phase'], string>> = {
+/** The phases of a reading, in order, with their meaning for the operator. */
+const PERIOD_PHASES: Readonly<Record<NodePeriods['phase'], string>> = {
   idle: 'not begun',
-  waiting: 'waiting for a quorum to begin',
+  reading: 'waiting for the export',
   matching: 'the pairs are matching their rows',
-  sealing: 'waiting for the seal',
-  ended: 'the results are being written',
 };
 
-/** Returns the files of a period's folder that are served. The token alone must not show sensitive values. */
-export const periodFiles = (schema: Schema): string[] => [
+/** Returns the files of a folder that are served. The token alone must not show values that any schema calls sensitive. */
+export const periodFiles = (schemas: readonly Schema[]): string[] => [
   'report.html',
-  ...(hasSensitive(schema) ? [] : ['matched.csv']),
+  ...(schemas.some(hasSensitive) ? [] : ['matched.csv', 'balances.json']),
   'breaks.csv',
-  'suggestions.csv',
-  'seal.json',
+  'proposals.csv',
+  'withdrawn.csv',
+  'cleared.csv',
 ];
 
-/** Describes the current period, in a sentence that changes only with its phase. */
-const describePeriod = ({ periods }: PeriodStatus): string =>
-  periods
-    ? `Period ${periods.status.period}: ${PERIOD_PHASES[periods.status.phase]}.`
-    : 'The node is starting.';
+const servedFiles = ({ consortium }: JobStatus): string[] =>
+  periodFiles(configurationsUpTo(consortium).map(({ manifest }) => manifest.schema));
 
-/** Renders the current period, and the button that requests one. */
+/** Describes the current reading, in a sentence that changes only with its phase. */
+const describePeriod = ({ epoch, periods }: PeriodStatus): string =>
+  periods ? `Reading ${epoch}: ${PERIOD_PHASES[periods.phase]}.` : 'The node is starting.';
+
+/** Renders the current reading, and the button that requests one. */
 function currentPeriodSection(status: PeriodStatus): Html {
-  const { manifest, nextAt, periods } = status;
-  const { phase = 'idle', ready = [], completed = [] } = periods?.status ?? {};
-  const progress =
-    phase === 'idle'
-      ? ''
-      : ` ${ready.length} of ${manifest.size} banks have begun, and ${completed.length} of our ${manifest.size - 1} pairs are signed.`;
-  const next = nextAt ? html`The schedule asks next at ${time(nextAt)}.` : 'This node has no schedule.';
-  return html`<p>${describePeriod(status)}${progress}</p>
-<div class="actions"><button id="ask" class="main" aria-disabled="${String(phase !== 'idle')}">Ask for a period</button><span class="soft">One begins when ${manifest.faults + 1} of the banks ask. ${next}</span></div>`;
+  const { manifest, nextAt, periods, consenting } = status;
+  const remarks = [
+    periods?.notReadyReason && `This bank offers no rows, because ${periods.notReadyReason}.`,
+    consenting !== null &&
+      `The next manifest has ${consenting} of the ${manifest.quorum} consents that it needs.`,
+  ];
+  const next = nextAt
+    ? html`The next scheduled reading is at ${time(nextAt)}.`
+    : 'This node has no schedule.';
+  return html`<p>${describePeriod(status)}</p>${remarks.flatMap((text) => (text ? [remark(text)] : []))}
+<div class="actions"><button id="ask" class="main" aria-disabled="${String(periods?.phase !== 'idle')}">Read the export</button><span class="soft">A pair matches once both of its banks have read. ${next}</span></div>`;
 }
 
-function periodRow(results: ResultReader, period: number, schema: Schema): PageRow {
+function pairState({ period, isBusy, problem, isInvited }: PairStatus): [state: Html, reason: string] {
+  const isExchanging = isBusy && (problem === 'PAIR_STALLED' || problem === 'PAIR_SIGNATURE_AWAITED');
+  if (isExchanging) return [badge('good', 'matching'), ''];
+  if (problem) return [badge('odd', isBusy ? 'waiting' : 'overdue'), PAIR_PROBLEMS[problem]];
+  if (isInvited) return [badge('odd', 'invited'), 'the counterparty waits for this bank’s next reading'];
+  return [badge('good', period > 0 ? 'co-signed' : 'new'), ''];
+}
+
+const pairsTable = (pairs: readonly PairStatus[]): Html =>
+  table(
+    'Our pairs',
+    ['Counterparty', ['Last period'], 'State', 'Reason'],
+    pairs.map((pair, index) => ({
+      id: `pair-${index}`,
+      cells: [html`<b>${pair.counterparty}</b>`, grouped(pair.period), ...pairState(pair)],
+    })),
+  );
+
+function periodRow(results: ResultReader, period: number, served: readonly string[]): PageRow {
   const id = `period-${period}`;
   const name = html`<b>${period}</b>`;
   try {
@@ -84,7 +110,7 @@ function periodRow(results: ResultReader, period: number, schema: Schema): PageR
         ? badge('good', 'all confirmed')
         : badge('odd', `${confirmed.length} of ${confirmed.length + unconfirmed.length} confirmed`);
     const missing = unconfirmed.map(({ counterparty, reason }) => `${counterparty} (${reason})`).join(', ');
-    const files = periodFiles(schema).filter((file) => existsSync(results.path(period, file)));
+    const files = served.filter((file) => existsSync(results.path(period, file)));
     const links = html`${files.map((file) => fileButton(period, file, file, 'period'))}`;
     return {
       id,
@@ -95,13 +121,13 @@ function periodRow(results: ResultReader, period: number, schema: Schema): PageR
   }
 }
 
-/** Renders a table of past periods. */
-function periodsTable(results: ResultReader, periods: readonly number[], schema: Schema): Html {
+/** Renders a table of past readings. */
+function periodsTable(results: ResultReader, periods: readonly number[], served: readonly string[]): Html {
   if (periods.length === 0) return remark('No results are here yet.');
   return table(
-    'Periods and our rows in them',
-    ['Period', 'Pairs', 'Written', ['Reconciled'], ['Left open'], 'Not confirmed', 'Show'],
-    periods.map((period) => periodRow(results, period, schema)),
+    'Readings and our rows in them',
+    ['Reading', 'Pairs', 'Written', ['Reconciled'], ['Left open'], 'Not confirmed', 'Show'],
+    periods.map((period) => periodRow(results, period, served)),
   );
 }
 
@@ -111,17 +137,18 @@ function periodsContent(
   { results, all, first, ledgerSections }: Listing,
 ): PageContent {
   const last = status.periods?.last;
-  const past = periodsTable(results, all.slice(first, first + EPOCHS_PER_PAGE), status.manifest.schema);
+  const past = periodsTable(results, all.slice(first, first + EPOCHS_PER_PAGE), servedFiles(status));
   return {
     kind: 'bilateral matching',
     sections: [
       { id: 'now', title: 'Now', content: currentPeriodSection(status) },
+      { id: 'pairs', title: 'Pairs', content: pairsTable(status.periods?.pairs ?? []) },
       { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.confirmed, new Set()) },
-      { id: 'periods', title: 'Past periods', content: html`${past}${pager(all, first)}` },
+      { id: 'periods', title: 'Past readings', content: html`${past}${pager(all, first)}` },
       ...ledgerSections,
     ],
     tiles: [
-      tile(last ? `Period ${last.period}` : 'None', 'last ended'),
+      tile(last ? `Reading ${last.period}` : 'None', 'last ended'),
       tile(
         last?.unconfirmed.length ?? '–',
         'of our pairs not confirmed',
@@ -136,21 +163,30 @@ function periodsContent(
 
 function measurePeriods({ single, labelled }: Scrape, { epoch, periods }: PeriodStatus): void {
   const last = periods?.last ?? undefined;
-  const phases = Object.keys(PERIOD_PHASES).map((phase) => [phase, phase === periods?.status.phase] as const);
+  const phases = Object.keys(PERIOD_PHASES).map((phase) => [phase, phase === periods?.phase] as const);
   const pairs = last
     ? Object.entries({ confirmed: last.confirmed.length, unconfirmed: last.unconfirmed.length })
     : [];
-  single('concordat_period', 'The current period, or the next.', epoch);
-  labelled('concordat_period_phase', '1 for the phase of the current period.', 'phase', phases);
+  single('concordat_period', 'The current reading, or the next.', epoch);
+  labelled('concordat_period_phase', '1 for the phase of the current reading.', 'phase', phases);
   single(
     'concordat_last_period_timestamp_seconds',
     'Time of the newest result.',
     unixSeconds(last && new Date(last.written)),
   );
-  single(
-    'concordat_period_signed_pairs',
-    'Own pairs that both banks have signed in the current period.',
-    periods?.status.completed.length,
+  const byPeer = (value: (pair: PairStatus) => number | boolean) =>
+    (periods?.pairs ?? []).map((pair) => [pair.counterparty, value(pair)] as const);
+  labelled(
+    'concordat_pair_period',
+    'The last co-signed period of each pair.',
+    'peer',
+    byPeer(({ period }) => period),
+  );
+  labelled(
+    'concordat_pair_overdue',
+    '1 if the latest reading should have a result with this peer by now.',
+    'peer',
+    byPeer(({ isBusy, problem }) => !isBusy && problem !== null),
   );
   labelled('concordat_last_period_pairs', "This bank's pairs in the newest result.", 'state', pairs);
   single(

@@ -1,384 +1,421 @@
 /**
- * Bilateral matching on a node. It runs in a session in place of the epochs, on the session's links and replica.
- * All of the protocol is in `MatchingBank`. This file decides when to read the export, and stores each period's end.
+ * Bilateral matching on a node, under one manifest. All of the protocol is in `MatchingBank`, which runs on the common
+ * host. This file decides when to read the export, and writes one folder for each reading.
  *
- * A kill at any point neither loses nor repeats a match, because of the order of these writes:
+ * A crash at any point neither loses nor repeats a match, because of the order of these writes:
  *
- * 1. The open items take in the export, before the bank gets any row. Taking it in again changes nothing.
- * 2. The bank's records are durable before it sends anything.
- * 3. When the period has ended, its folder appears, unless it exists.
- * 4. The open items are replaced, together with the number of the period. A period with that number is not applied again.
- * 5. Only then is the bank told, and drops the period. Until then it reports the end again after each restart.
+ * 1. The book takes in the export, in one transaction with the record of the reading.
+ * 2. Each step of the pairs is a transaction, before anything is sent. The book keeps each co-signed result.
+ * 3. When no pair is busy, the reading's folder appears, unless it exists. It names its results.
+ * 4. The book forgets those results. One that was signed later goes into the next folder.
  */
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { type Channel, encodeFrame } from '../../host/transport/channels.js';
-import type { Transport } from '../../host/transport/transport.js';
-import { epochFolder, epochFolders } from '../../node/ledger/files.js';
-import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
-import type { SessionDependencies } from '../../node/reconciliation/types.js';
-import type { NodeSetup } from '../../node/service/job.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { matchingRules } from '../../data/schema/matching/compile.js';
+import { Host, messageInput } from '../../host/host.js';
+import type { Receiver } from '../../host/inbox.js';
+import { realEnvironment } from '../../host/real-environment.js';
+import { encodeFrame } from '../../host/transport/channels.js';
+import { epochFolder } from '../../node/ledger/files.js';
+import { ledgerOptionsOf, type ResultWriter } from '../../node/reconciliation/result-writer.js';
+import { dayAt } from '../../node/service/data-source.js';
+import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
 import { nextAttemptAt } from '../../node/service/schedule.js';
-import type { ReplicaHost } from '../../replication/node/replica-host.js';
-import { inputError } from '../../system/errors.js';
+import type { Schedule } from '../../protocol/barrier/time.js';
+import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { monotonicTime, sleep, wallTime } from '../../system/time.js';
+import { makeDirectory } from '../../system/output.js';
+import { randomBytes } from '../../system/random.js';
+import { monotonicTime, wallTime } from '../../system/time.js';
+import { MatchingBank, type MatchingEffects, type MatchingInput, type MatchingOutput } from '../core/bank.js';
+import { Book } from '../core/book/book.js';
+import { expectConfirmed } from '../core/book/import.js';
+import type { BookStore, Table } from '../core/book/store.js';
+import type { BookError } from '../core/book/types.js';
+import { markReported, type PairStatus, unreportedResults } from '../core/pair/chain.js';
 import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
-import type { MatchingOutput, MatchingStatus, PeriodEnd } from '../core/period/types.js';
-import type { PairInput } from '../core/types.js';
-import { type PeriodRows, readExport, readProgramRows } from './book-reader.js';
-import { MatchingHost } from './host.js';
-import { applyPeriod, type PeriodSummary, readPeriodSummary } from './period-folder.js';
+import { type ReadRows, readExport, readProgramRows } from './book-reader.js';
+import {
+  configurationOf,
+  newestSummary,
+  type PeriodSummary,
+  readingFiles,
+  readPeriodSummary,
+} from './period-folder.js';
 import { PeriodLedger } from './period-ledger.js';
-import { encodeRequest, PeriodRequests } from './requests.js';
-import { MatchingStore } from './store.js';
+import { confirmedDigest, endConfirmation, type Reading } from './store.js';
 
-/** The time for which a stopping node still serves the others after the end of a period, in multiples of Δ. */
+/** The time for which a stopping node still answers after a co-signed result, in multiples of Δ. */
 const LINGER = 2;
-
-/**
- * The default of `maxSurplusRows`. A period's end must be stored before the node can go on, so a counterparty whose
- * rows do not fit into memory would stop it again after each restart. So many rows can take about 500 MB.
- */
+/** The default of `maxSurplusRows`. So many rows of a Byzantine counterparty can take about 500 MB. */
 const DEFAULT_SURPLUS_ROWS = 2 ** 17;
-
-/** The most by which a time that others have scheduled may be ahead of this bank's clock, in multiples of Δ. */
-const MAX_AHEAD = 60;
+/** The time before a scheduled reading from which the one before is no longer offered, because clocks differ. */
+const EXPIRY_MS = 60_000;
+/** The pause after a failed reading grows with the time since the first failure, between these bounds. */
+const MIN_RETRY_MS = 1000;
+const MAX_RETRY_MS = 60_000;
 
 /** The inputs with which a session starts matching. */
-export interface PeriodsOptions {
+export interface PeriodsOptions extends OpenJobOptions {
   readonly setup: NodeSetup;
-  readonly dependencies: SessionDependencies;
-  readonly secrets: BankSecrets;
-  readonly replica: ReplicaHost | null;
-  readonly send: Transport['send'];
-  /** Returns the indices of the banks whose link is up. */
-  readonly linked: () => readonly number[];
+  readonly store: BookStore;
+  readonly results: ResultWriter;
+  readonly schedule: Schedule;
 }
 
-/** The periods of a running node. */
+/** The failure of the reading that is due. Times are on the monotonic clock. */
+interface ReadFailure {
+  /** A clause for the operator, which quotes no row. */
+  readonly reason: string;
+  readonly since: number;
+  readonly retryAt: number;
+  /** The digest of the export, if it waits for confirmation. */
+  readonly digest: string | null;
+}
+
+/** The readings and the pairs of a running node. */
 export class NodePeriods {
-  /** The newest period whose results are written. */
-  last: PeriodSummary | null = null;
-  /** Whether a period that this session began has been stored. */
-  hasServed = false;
-  readonly #manifest: Manifest;
-  readonly #index: number;
-  readonly #host: MatchingHost;
+  /** The summary of the newest folder. */
+  last: PeriodSummary | null;
+  /** Queues a peer's message, unless too many of that peer wait. The protocol repeats what is lost. */
+  readonly receive: Receiver;
+  readonly #book: Book;
+  readonly #bank: MatchingBank;
+  readonly #host: Host<MatchingInput, MatchingEffects>;
   readonly #ledger: PeriodLedger;
-  readonly #requests: PeriodRequests;
-  /** The last period for which an honest bank is known to wait. */
-  #invited = 0;
-  /** The last period for which this bank has begun to read, with the means to abort that. */
-  #reading: { readonly period: number; readonly controller: AbortController } | null = null;
-  /** The last period in which the bank got rows, or was told to sit out. */
-  #begun = 0;
-  /** The end of a period that is not stored yet. */
-  #ended: PeriodEnd | null = null;
-  /** The code of the error with which the last attempt to offer rows failed. */
-  #unreadable: string | null = null;
-  /** The times, on the monotonic clock, of the next repetition of this bank's request and of the end of lingering. */
-  #repeatAt = 0;
+  readonly #readings: Table<Reading>;
+  #reading: Reading | null;
+  /** Whether the pairs of this session have been given the latest reading, and whether they still have it. */
+  #offer: 'none' | 'open' | 'expired' = 'none';
+  /** The means to abort the read that is under way. */
+  #reader: AbortController | null = null;
+  #failure: ReadFailure | null = null;
   #neededUntil = 0;
 
-  private constructor(
-    private readonly options: PeriodsOptions,
-    private readonly store: MatchingStore,
-    records: readonly Uint8Array[],
-  ) {
-    const { setup, dependencies, secrets, replica, send } = options;
-    const { consortium, suite, config } = setup;
+  /** @throws `INPUT_UNREADABLE`, `OUTPUT_FAILED`, `BOOK_INVALID` */
+  constructor(private readonly options: PeriodsOptions) {
+    const { setup, consortium, secrets, service, store, transport } = options;
+    const { config } = service;
     const { manifest } = consortium;
-    this.#manifest = manifest;
-    this.#index = manifest.indexOf(config.bank);
-    this.#ledger = new PeriodLedger(ledgerOptionsOf(config, consortium, suite));
-    this.#requests = new PeriodRequests(manifest.faults);
-    const newest = epochFolders(config.results).at(-1);
-    this.last = newest === undefined ? null : readPeriodSummary(newest);
-    this.#host = new MatchingHost({
+    this.#book = new Book(matchingRules(manifest.schema), config.bank, store);
+    this.#ledger = new PeriodLedger(ledgerOptionsOf(config, consortium, setup.suite), () => this.#book);
+    this.#readings = store.table('readings');
+    this.#reading = this.#readings.get('latest') ?? null;
+    this.last = newestSummary(config.results);
+    this.#checkAgainstResults();
+    this.#bank = new MatchingBank({
       manifest,
-      suite,
-      index: this.#index,
+      suite: setup.suite,
       secrets,
-      records,
+      book: this.#book,
+      incarnation: randomBytes(32),
       limits: { ...DEFAULT_PAIR_LIMITS, surplus: config.maxSurplusRows ?? DEFAULT_SURPLUS_ROWS },
-      store,
-      replica,
-      send: (to, bytes) => send(to, encodeFrame('matching', bytes)),
-      onOutput: (output) => this.#onOutput(output),
-      onFailure: dependencies.fail,
+      patienceMs: config.epochs.gatherMs,
     });
-    // Files of different ages would make the bank offer matched rows again, or pass over the results of a period.
-    const { applied } = store.header;
-    const newestPeriod = Math.max(applied, this.last?.period ?? 0);
-    if (this.status.period < newestPeriod || dependencies.results.progress.published > applied + 1)
-      inputError(
-        config.directory,
-        'its files and the results are not of the same period; matching cannot continue from an old copy',
-      );
-  }
-
-  /**
-   * Opens the store and restores the bank. If that fails, nothing is left open.
-   * @throws `LogError`, `PeriodError`, `INPUT_UNREADABLE`
-   */
-  static async open(options: PeriodsOptions): Promise<NodePeriods> {
-    const { config, consortium } = options.setup;
-    const { store, records } = await MatchingStore.open({ ...config, manifest: consortium.manifest });
-    try {
-      return new NodePeriods(options, store, records);
-    } catch (error) {
-      await store.close();
-      throw error;
-    }
-  }
-
-  /** Starts the bank, which asks the others for what it has missed. Their messages must reach {@link receive} by now. */
-  async start(): Promise<void> {
-    await this.#host.start();
-    if (this.status.phase !== 'idle') this.#begun = this.status.period;
-  }
-
-  /** The bank's position. */
-  get status(): MatchingStatus {
-    return this.#host.status;
-  }
-
-  /** The first period that has not ended, which is the one that a request is for. */
-  get period(): number {
-    const { period, phase } = this.status;
-    return phase === 'ended' ? period + 1 : period;
-  }
-
-  /** Whether this session has stored a period, and the last one confirmed a pair of this bank. */
-  get hasMatched(): boolean {
-    return this.hasServed && this.last !== null && this.last.confirmed.length > 0;
-  }
-
-  /** Whether a period has ended that is not stored yet. */
-  get hasUnwritten(): boolean {
-    return this.#ended !== null;
-  }
-
-  /** Whether other banks rely on this one, so that it should not stop yet. */
-  get isNeeded(): boolean {
-    return !['idle', 'waiting'].includes(this.status.phase) || monotonicTime() < this.#neededUntil;
-  }
-
-  /** The reason why this bank may have to sit out, or null. */
-  get notReadyReason(): string | null {
-    return this.#unreadable && `it had no rows for its latest period (${this.#unreadable})`;
-  }
-
-  /** Takes in a peer's message on one of the channels of matching. */
-  receive(from: number, channel: Channel, message: Uint8Array): void {
-    if (channel === 'matching') this.#host.receive(from, message);
-    else if (this.#requests.receive(from, message)) this.options.dependencies.wake();
-    else this.#onOutput({ type: 'refused', from, code: 'REQUEST_MALFORMED' });
-  }
-
-  /** Tells the bank that its replica has executed an entry or installed a checkpoint. */
-  onLogChanged(): void {
-    this.#host.add({ type: 'log' });
-  }
-
-  /**
-   * Requests a period if one is due, and reads the export once enough banks have.
-   * @param mayBegin whether the bank may enter a new period
-   */
-  tick(mayBegin: boolean): void {
-    const { period, phase } = this.status;
-    if (this.#reading && (this.#reading.period !== period || phase !== 'idle'))
-      this.#abortRead('its period has gone on');
-    if (phase !== 'idle' && phase !== 'waiting') return;
-    if (mayBegin) this.#request(period);
-    if (phase !== 'idle' || !mayBegin || this.#reading) return;
-    const scheduled = this.#requests.agreedTime(period);
-    const canStart = this.options.linked().length + 1 >= this.#manifest.quorum;
-    if (!canStart || (scheduled === null && this.#invited !== period)) return;
-    this.#reading = { period, controller: new AbortController() };
-    this.#begin(period, scheduled ?? 0, this.#reading.controller.signal).catch(
-      this.options.dependencies.fail,
+    this.#host = new Host<MatchingInput, MatchingEffects>(
+      {
+        step: (inputs) => [store.transaction(() => this.#step(inputs))],
+        report: ({ output }) => {
+          for (const event of output) this.#onOutput(event);
+        },
+        onFailure: service.fail,
+      },
+      realEnvironment((to, bytes) => transport.send(to, encodeFrame('matching', bytes))),
     );
+    this.receive = this.#host.connect(manifest.size, messageInput);
+  }
+
+  /** Goes on with a reading that has no folder yet. The links must have started. */
+  resume(): void {
+    // The rows of an earlier day must not take up the counterparties' readings of today.
+    if (this.#unwritten?.day === this.#today) this.#offerReading();
+    this.resend();
+  }
+
+  get pairs(): PairStatus[] {
+    return this.#bank.pairs;
+  }
+
+  get phase(): 'idle' | 'reading' | 'matching' {
+    if (this.#unwritten) return 'matching';
+    return this.#reader || this.#failure ? 'reading' : 'idle';
+  }
+
+  /** The number of the next reading. It follows the folders if they have outlived the book. */
+  get next(): number {
+    return Math.max(this.#reading?.number ?? 0, this.last?.period ?? 0) + 1;
+  }
+
+  /** The number of the first reading that has no folder. */
+  get current(): number {
+    return this.#unwritten?.number ?? this.next;
+  }
+
+  /** Whether a reading is finished and has no folder yet. */
+  get isFolderDue(): boolean {
+    return this.#unwritten !== null && !this.#bank.isBusy;
+  }
+
+  /** Whether a counterparty relies on this bank, so that it should not stop yet. */
+  get isNeeded(): boolean {
+    const isExchanging = this.pairs.some(
+      ({ isBusy, problem }) => isBusy && (problem === 'PAIR_STALLED' || problem === 'PAIR_SIGNATURE_AWAITED'),
+    );
+    return isExchanging || monotonicTime() < this.#neededUntil;
+  }
+
+  /** Whether the export has been unusable for longer than `gatherMs`, which ends a single run. */
+  get hasFailed(): boolean {
+    const { gatherMs = 0 } = this.options.service.config.epochs;
+    return this.#failure !== null && !this.#reader && this.#failure.retryAt > this.#failure.since + gatherMs;
+  }
+
+  get notReadyReason(): string | null {
+    return this.#failure?.reason ?? null;
+  }
+
+  get #unwritten(): Reading | null {
+    return this.#reading?.isWritten === false ? this.#reading : null;
+  }
+
+  get #today(): number {
+    return Number(dayAt(wallTime(), this.options.service.config.epochs.timezone));
+  }
+
+  /** Tells the pairs that a counterparty may have missed messages. */
+  resend(): void {
+    if (!this.#host.queued.some(({ type }) => type === 'resend')) this.#host.add({ type: 'resend' });
+  }
+
+  /** Reads the export if that is due. Otherwise keeps the latest reading on offer for the counterparties that lack it. */
+  tick(): void {
+    if (this.#reader || this.#unwritten) return;
+    const { schedule, service } = this.options;
+    const { epochs, directory } = service.config;
+    const due = schedule.due(wallTime(), this.#reading?.time ?? 0);
+    const isInvited = this.pairs.some((pair) => pair.isInvited && epochs.follow.includes(pair.counterparty));
+    const isWanted = due > 0 || isInvited || service.isRequested(this.next);
+    // An old reading would take up the counterparty's new one, and the pair would stay one reading apart.
+    if (isWanted || schedule.next - wallTime() < EXPIRY_MS) this.#expireReading();
+    else if (this.#offer === 'none' && this.#reading) this.#offerReading();
+    if (!isWanted) return;
+    const { retryAt = 0, digest = null } = this.#failure ?? {};
+    const isConfirmed = digest !== null && digest === confirmedDigest(directory);
+    if (monotonicTime() < retryAt && !isConfirmed) return;
+    this.#reader = new AbortController();
+    this.#read(due || wallTime(), this.#reader.signal).catch(service.fail);
   }
 
   /**
-   * Stores the end of a period, if one waits: steps 3 to 5 above.
-   * @returns whether it stored one
-   * @throws `OUTPUT_FAILED`, `OPEN_ITEMS_INVALID`, `INPUT_UNREADABLE`; the call may be repeated
+   * Writes the folder of a finished reading: steps 3 and 4 above.
+   * @returns the summary, if the reading was offered to the pairs by this session
+   * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`; the call may be repeated
    */
-  publish(): boolean {
-    const end = this.#ended;
-    if (!end) return false;
-    const { config, results, log } = this.options.dependencies;
-    const { period } = end;
+  publish(): PeriodSummary | null {
+    if (!this.isFolderDue || this.#host.isStopped) return null;
+    const { consortium, results, service, store } = this.options;
+    const { config, log } = service;
+    const reading = this.#reading!;
+    const period = reading.number;
     const folder = epochFolder(config.results, period);
-    const { header } = this.store;
-    if (header.applied < period) {
-      const summary = this.store.update({ applied: period }, (items) => {
-        const { summary, files } = applyPeriod(this.#manifest, items, end, header, config);
-        if (!existsSync(folder)) results.writeFolder(period, files);
-        else if (readPeriodSummary(folder).consortiumId !== summary.consortiumId)
-          inputError(folder, 'it has the result of another consortium; move it away');
-        return summary;
-      });
-      this.last = summary;
-    }
-    // A bank that sat out or was away must not ask for another period because of a time that the others have served.
-    if (header.read?.period !== period) this.#markServed(wallTime());
-    results.progress.published = period + 1;
-    results.save();
-    this.hasServed ||= this.#begun === period;
-    this.#ended = null;
-    this.#neededUntil = monotonicTime() + LINGER * this.#manifest.parameters.delta;
-    this.#host.add({ type: 'stored', period });
+    const book = this.#book;
+    const signed = unreportedResults(book);
+    // The process that renamed the folder into place may have been killed before it synced the name.
+    if (existsSync(folder)) asOutput(folder, () => makeDirectory(folder));
+    else
+      results.writeFolder(
+        period,
+        readingFiles({ consortium, book, reading, signed, pairs: this.pairs }, config),
+      );
+    const summary = readPeriodSummary(folder);
+    endConfirmation(config.directory);
+    const written = { ...reading, isWritten: true };
+    store.transaction(() => {
+      const isInFolder = (counterparty: string, number: number): boolean =>
+        summary.results.some((each) => each.counterparty === counterparty && each.period === number);
+      markReported(
+        book,
+        signed.filter(({ outcome }) => isInFolder(outcome.counterparty, outcome.period)),
+      );
+      this.#readings.set('latest', written);
+    });
+    this.#reading = written;
+    this.last = summary;
+    const unconfirmed = summary.unconfirmed.map(({ counterparty, reason }) => `${counterparty} (${reason})`);
+    if (unconfirmed.length > 0)
+      log.alert('warn', 'pairs unconfirmed', { period, reason: unconfirmed.join(', ') });
     log.write('info', 'results written', {
       period,
       folder,
-      reconciled: this.last?.reconciled,
-      open: this.last?.open,
+      reconciled: summary.reconciled,
+      open: summary.open,
     });
-    return true;
+    return this.#offer === 'none' ? null : summary;
   }
 
-  async close(): Promise<void> {
-    this.#abortRead('the bank closes');
-    await this.#host.close();
-    await this.store.close();
-  }
-
-  /** Records that the scheduled times up to `time` call for no further period. */
-  #markServed(time: number): void {
-    const { progress } = this.options.dependencies.results;
-    progress.since = Math.min(time, wallTime());
-    progress.served = time;
-  }
-
-  /** Sends this bank's request, if it has one, and repeats it every Δ for banks that have restarted. */
-  #request(period: number): void {
-    const { config, schedule, results, isRequested } = this.options.dependencies;
-    const requests = this.#requests;
-    const known = requests.of(this.#index, period);
-    const followed = config.epochs.follow.flatMap(
-      (bank) => requests.of(this.#manifest.indexOf(bank), period) ?? [],
-    );
-    const due = schedule.due(wallTime(), results.progress.served);
-    if (!known && due === 0 && followed.length === 0 && !isRequested(period)) return;
-    const request = { period, scheduled: Math.max(due, known?.scheduled ?? 0) };
-    if (request.scheduled === known?.scheduled && monotonicTime() < this.#repeatAt) return;
-    requests.set(this.#index, request);
-    this.#repeatAt = monotonicTime() + this.#manifest.parameters.delta;
-    const frame = encodeFrame('period-requests', encodeRequest(request));
-    for (const bank of this.options.linked()) this.options.send(bank, frame);
+  /** Stops at once. Every step is already durable. */
+  close(): void {
+    this.#reader?.abort(new DOMException('the records are not needed: the bank closes', 'AbortError'));
+    this.#host.stop();
   }
 
   /**
-   * Gives the bank its rows for a period. If they cannot be had within `gatherMs`, the bank sits the period out.
-   * @param scheduled the time that f + 1 requests have reached. With f = 0 it is one bank's word, which must neither
-   * choose the day of this bank's export nor suspend its schedule.
+   * Makes sure that a book which may have forgotten a signature signs nothing but a restart. Otherwise a counterparty
+   * could obtain a second result for the same parent.
    */
-  async #begin(period: number, scheduled: number, signal: AbortSignal): Promise<void> {
-    const { config, log, records, report, results } = this.options.dependencies;
-    // A bank whose clock is slow must not ask again when its own clock reaches the scheduled time.
-    const latest = wallTime() + MAX_AHEAD * this.#manifest.parameters.delta;
-    const served = Math.max(wallTime(), Math.min(scheduled, latest));
-    const due = this.#requests.of(this.#index, period)?.scheduled || served;
-    const giveUpAt = monotonicTime() + (config.epochs.gatherMs ?? 2 * this.#manifest.parameters.delta);
-    let pairs: ReadonlyMap<string, PairInput> | null = null;
-    while (!pairs) {
-      const start = monotonicTime();
-      let read: PeriodRows | undefined;
-      try {
-        read = await this.#read(period, due, signal);
-        pairs = await this.#offer(period, read, signal);
-        this.#unreadable = null;
-      } catch (error) {
-        if (signal.aborted) return;
-        const { code, reason } = errorFields(error);
-        // The message of a failed read is not logged, because it may quote a cell.
-        const hint = records ? 'the option onError receives the cause' : '`concordat node check` says why';
-        log.alert('error', read ? 'rows not offered' : 'records unreadable', {
-          period,
-          code,
-          reason: read ? reason : hint,
-        });
-        report(error);
-        this.#unreadable = code;
-        const retryAt = nextAttemptAt(start);
-        if (retryAt > giveUpAt) break;
-        await sleep(retryAt - monotonicTime(), signal);
-      }
-    }
-    if (!pairs)
-      log.alert('warn', 'sitting out', { period, reason: `this bank has no rows for period ${period}` });
-    this.#markServed(served);
-    results.save();
-    this.#begun = period;
-    this.#host.add({ type: 'begin', period, pairs });
-  }
-
-  #read(period: number, due: number, signal: AbortSignal): Promise<PeriodRows> {
-    const { config, records } = this.options.dependencies;
-    signal.throwIfAborted();
-    return records
-      ? readProgramRows(records, { epoch: period, run: new Date(due), signal }, this.#manifest, config.bank)
-      : readExport({ ...config, due }, this.#manifest, period);
-  }
-
-  /** Takes the rows and the ledger's approvals into the open items, and stores these: step 1 above. */
-  async #offer(
-    period: number,
-    { rows, ...details }: PeriodRows,
-    signal: AbortSignal,
-  ): Promise<Map<string, PairInput>> {
-    const { config, log } = this.options.dependencies;
-    const manifest = this.#manifest;
-    const approvals = (await this.#ledger.refresh()).approvals();
-    signal.throwIfAborted();
-    const pairs = this.store.update({ read: { ...details, period, rows: rows.length } }, (items) => {
-      items.add(period, rows, { onlyNew: config.data?.onlyNewRows ?? false });
-      return items.offer(
-        manifest.banks.map(({ id }) => id),
-        approvals,
+  #checkAgainstResults(): void {
+    const { consortium, service, statedLog, store } = this.options;
+    const { bank, directory, results } = service.config;
+    const newest = this.last?.period ?? 0;
+    if (this.last) configurationOf(consortium, this.last, results);
+    // This table has the newest folder that existed when the operator last stated a loss.
+    const losses = store.table<number>('losses');
+    if (statedLog === 'lost') {
+      store.transaction(() => {
+        for (const { id } of consortium.manifest.banks)
+          if (id !== bank) this.#book.enter(id).updateRestart({ isNeeded: true, isComplete: false });
+        // A later folder has already reported what an old copy still holds.
+        if (newest >= (this.#unwritten?.number ?? (this.#reading?.number ?? 0) + 1))
+          markReported(this.#book, unreportedResults(this.#book));
+        losses.set('latest', newest);
+        this.#readings.delete('latest');
+      });
+      this.#reading = null;
+    } else if (newest > Math.max(this.#reading?.number ?? 0, losses.get('latest') ?? 0))
+      inputError(
+        directory,
+        'its book is older than the results: start once with --log lost, and restart the pairs',
       );
-    });
-    if (details.skipped > 0) log.alert('warn', 'rows left out', { period, rows: details.skipped });
-    log.write('info', 'period begun', { period, rows: rows.length });
-    return pairs;
   }
 
-  #abortRead(reason: string): void {
-    this.#reading?.controller.abort(new DOMException(`the records are not needed: ${reason}`, 'AbortError'));
-    this.#reading = null;
+  #step(inputs: readonly MatchingInput[]): MatchingEffects {
+    const effects = this.#bank.step(inputs);
+    const signed = effects.output.flatMap((event) =>
+      event.type === 'co-signed' ? event.pair.outcome.counterparty : [],
+    );
+    if (signed.length === 0 || this.#offer !== 'open') return effects;
+    // A pair that has only finished the result of an earlier reading still has a problem.
+    const done = this.pairs.filter(
+      ({ counterparty, problem }) => problem === null && signed.includes(counterparty),
+    );
+    const answered = [...this.#reading!.answered, ...done.map(({ counterparty }) => counterparty)];
+    this.#reading = { ...this.#reading!, answered };
+    this.#readings.set('latest', this.#reading);
+    return effects;
+  }
+
+  #offerReading(): void {
+    const { day, answered } = this.#reading!;
+    this.#offer = 'open';
+    this.#host.add({ type: 'reading', day, except: answered });
+    this.#host.flush();
+  }
+
+  #expireReading(): void {
+    if (this.#offer === 'open') this.#host.add({ type: 'expire' });
+    this.#offer = 'expired';
+  }
+
+  /** Takes the ledger's approvals and the export into the book: step 1 above. */
+  async #read(due: number, signal: AbortSignal): Promise<void> {
+    const { consortium, service } = this.options;
+    const { config, records } = service;
+    const start = monotonicTime();
+    const time = wallTime();
+    let read: ReadRows | undefined;
+    try {
+      read = await (records
+        ? readProgramRows(
+            records,
+            { epoch: this.next, run: new Date(due), signal },
+            consortium.manifest,
+            config.bank,
+          )
+        : readExport({ ...config, due }, consortium.manifest, this.next));
+      const approvals = (await this.#ledger.refresh()).approvals();
+      signal.throwIfAborted();
+      // The approvals come first, because a restart counts only the exports after its approval.
+      this.#book.approve(approvals, this.#today);
+      this.#reading = this.#import(read, time);
+      this.#failure = null;
+      const { number: period, rows, added, amended, cancelled, skipped } = this.#reading;
+      if (skipped > 0) service.log.alert('warn', 'rows left out', { period, rows: skipped });
+      service.log.write('info', 'export read', { period, rows, added, amended, cancelled });
+      this.#offerReading();
+    } catch (error) {
+      if (!signal.aborted) this.#onReadFailure(error, start, read !== undefined);
+    } finally {
+      this.#reader = null;
+      service.wake();
+    }
+  }
+
+  #import({ source, ...details }: ReadRows, time: number): Reading {
+    const { store, service } = this.options;
+    const book = this.#book;
+    const day = this.#today;
+    const isConfirmed = confirmedDigest(service.config.directory) === source.digest;
+    return store.transaction(() => {
+      // Results with other fields can no longer be shown, and the restart that must follow dissolves their matches.
+      if (book.isOutdated) markReported(book, unreportedResults(book));
+      const exported = { ...source, balances: details.balances, day, isConfirmed };
+      const changes = book.import(exported);
+      // A row that was left out looks like one that is absent. The error undoes the import.
+      if (source.kind === 'full' && details.skipped > 0 && changes.cancelled > 0)
+        expectConfirmed(
+          exported,
+          `the ${changes.cancelled} rows that it would cancel may be among its unreadable ones`,
+        );
+      const rows = source.rows.length;
+      const reading = {
+        ...details,
+        ...changes,
+        number: this.next,
+        time,
+        day,
+        rows,
+        answered: [],
+        isWritten: false,
+      };
+      this.#readings.set('latest', reading);
+      return reading;
+    });
+  }
+
+  #onReadFailure(error: unknown, start: number, wasRead: boolean): void {
+    const { log, records, report } = this.options.service;
+    const { code, reason: message } = errorFields(error);
+    const detail = isConcordatError(error) ? (error.detail as BookError) : null;
+    const digest = detail?.code === 'EXPORT_UNCONFIRMED' ? detail.digest : null;
+    // The message of a failed read is not logged, because it may quote a cell.
+    const hint = records ? 'the option onError receives the cause' : '`concordat node check` says why';
+    const cause = wasRead ? message : `its export is unreadable (${code}): ${hint}`;
+    const reason = digest ? `${cause}; if that is right, run \`concordat node confirm ${digest}\`` : cause;
+    const since = this.#failure?.since ?? start;
+    const pause = Math.min(Math.max(MIN_RETRY_MS, start - since), MAX_RETRY_MS);
+    this.#failure = { reason, since, retryAt: nextAttemptAt(start, pause), digest };
+    log.alert('error', wasRead ? 'rows not offered' : 'records unreadable', {
+      period: this.next,
+      code,
+      reason,
+    });
+    report(error);
   }
 
   #onOutput(output: MatchingOutput): void {
-    const { log, monitor, wake } = this.options.dependencies;
+    const { log, monitor, wake } = this.options.service;
+    const { banks, parameters } = this.options.consortium.manifest;
     if (output.type === 'refused') {
       monitor.output(output);
-      log.throttled('info', 'message refused', {
-        peer: this.#manifest.banks[output.from]?.id,
-        code: output.code,
-      });
+      log.throttled('info', 'message refused', { peer: banks[output.from]?.id, code: output.code });
       return;
     }
-    const { type, period } = output;
-    if (type === 'invited' || type === 'started') this.#invited = period;
-    if (type === 'started') log.write('info', 'period started', { period });
-    if (output.type === 'ended') {
-      this.#ended = output;
-      this.#abortRead('its period has ended');
-      const unconfirmed = output.unconfirmed.map(({ counterparty, reason }) => `${counterparty} (${reason})`);
-      log.write('info', 'period ended', {
-        period,
-        sealed: output.seal !== null,
-        confirmed: output.confirmed.length,
-      });
-      if (unconfirmed.length > 0)
-        log.alert('warn', 'pairs unconfirmed', { period, reason: unconfirmed.join(', ') });
-    }
+    const { counterparty: peer, period, withdrawn, unknown, isRestart } = output.pair.outcome;
+    this.#neededUntil = monotonicTime() + LINGER * parameters.delta;
+    log.write('info', 'result co-signed', { peer, period, withdrawn: withdrawn.length, restart: isRestart });
+    if (unknown > 0)
+      log.alert('warn', 'withdrawals ignored', { peer, period, reason: `${unknown} name no standing match` });
     wake();
   }
 }

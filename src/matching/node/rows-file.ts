@@ -1,20 +1,26 @@
 /**
  * The file from which a program gets a period's rows with their exact values, which the CSV files escape and mask.
- * Each line is a JSON list for one match or break, and the matches are in the order of `matched.csv`.
+ * Each line is a JSON object for one result, match, withdrawal, proposal or break, and the matches are in the order of `matched.csv`.
  */
 
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { formatDay } from '../../data/schema/date.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
+import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { toRow } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import { parseJsonAs } from '../../node/ledger/files.js';
 import { inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
-import { BREAK_KINDS, type ItemBreak } from '../core/open-items.js';
+import type { Book } from '../core/book/book.js';
+import { BREAK_KINDS, type ItemBreak } from '../core/book/types.js';
 import { reconcilingMatches } from '../core/pair/body.js';
-import { MATCH_KINDS, type PairOutcome } from '../core/types.js';
+import { type PairResultDocument, pairResultDocument } from '../core/pair/document.js';
+import type { CoSignedPair } from '../core/pair/result.js';
+import { otherSide, sharedRow } from '../core/rows.js';
+import { MATCH_KINDS } from '../core/types.js';
 import { type PairedRows, pairedRows, passName } from '../report/party-period.js';
 import type { PeriodResult } from './period-types.js';
 
@@ -22,40 +28,103 @@ import type { PeriodResult } from './period-types.js';
 export const ROWS_FILE = 'rows.jsonl';
 
 const rowsShape = v.array(v.array(v.nullable(v.union([v.string(), v.boolean()]))));
-const pairedShape = [v.string(), v.array(v.string()), rowsShape, rowsShape] as const;
-const lineShape = v.union([
-  v.strictTuple([v.literal('match'), v.picklist(MATCH_KINDS), v.string(), ...pairedShape]),
-  v.strictTuple([v.literal('break'), v.picklist(BREAK_KINDS), v.number(), ...pairedShape]),
+const paired = { counterparty: v.string(), ours: rowsShape, theirs: rowsShape };
+const differences = v.array(v.string());
+const lineShape = v.variant('type', [
+  v.object({
+    type: v.literal('result'),
+    document: v.custom<PairResultDocument>((value) => v.is(v.object({ consortiumId: v.string() }), value)),
+  }),
+  v.object({
+    type: v.literal('match'),
+    id: v.string(),
+    kind: v.picklist(MATCH_KINDS),
+    pass: v.string(),
+    ...paired,
+  }),
+  v.object({
+    type: v.literal('withdrawal'),
+    id: v.string(),
+    by: v.picklist(['us', 'them', 'both']),
+    ...paired,
+  }),
+  v.object({ type: v.literal('proposal'), differences, ...paired }),
+  v.object({
+    type: v.literal('break'),
+    kind: v.picklist(BREAK_KINDS),
+    since: v.string(),
+    differences,
+    ...paired,
+  }),
 ]);
+
+const lineOf = (entry: v.InferOutput<typeof lineShape>): string => `${JSON.stringify(entry)}\n`;
+const cells = (row: readonly Value[]) =>
+  row.map((value) => (typeof value === 'bigint' ? String(value) : value));
+const pairedCells = ({ counterparty, ours, theirs }: PairedRows) => ({
+  counterparty,
+  ours: ours.map(({ values }) => cells(values)),
+  theirs: theirs.map(cells),
+});
 
 /** Generates the lines of {@link ROWS_FILE}. */
 export function* rowLines(
-  schema: Schema,
-  outcomes: readonly PairOutcome[],
+  book: Book,
+  signed: readonly CoSignedPair[],
+  rulesOf: (pair: CoSignedPair) => MatchingRules,
   breaks: readonly ItemBreak[],
 ): Generator<string> {
-  const rules = matchingRules(schema);
-  const cells = (row: readonly Value[]) =>
-    row.map((value) => (typeof value === 'bigint' ? String(value) : value));
-  const line = (
-    head: readonly unknown[],
-    { counterparty, differences, ours, theirs }: PairedRows,
-  ): string => {
-    const names = differences.map((field) => schema.fields[field]!.name);
-    const own = ours.map(({ values }) => cells(values));
-    return `${JSON.stringify([...head, counterparty, names, own, theirs.map(cells)])}\n`;
-  };
-  for (const outcome of outcomes)
-    for (const match of reconcilingMatches(outcome))
-      yield line(['match', match.kind, passName(rules, match)], pairedRows(rules, outcome, match));
-  for (const each of breaks) yield line(['break', each.kind, each.since], each);
+  for (const pair of signed) yield* resultLines(rulesOf(pair), pair);
+  const described = (each: PairedRows) => ({
+    differences: each.differences.map((field) => book.rules.fields[field]!.name),
+    ...pairedCells(each),
+  });
+  for (const each of book.proposals()) yield lineOf({ type: 'proposal', ...described(each) });
+  for (const each of breaks)
+    yield lineOf({
+      type: 'break',
+      kind: each.kind,
+      since: formatDay(BigInt(each.since)),
+      ...described(each),
+    });
 }
 
+function* resultLines(rules: MatchingRules, pair: CoSignedPair): Generator<string> {
+  const { outcome } = pair;
+  const { counterparty, side } = outcome;
+  const turned = (rows: readonly (readonly Value[])[]) =>
+    rows.map((row) => cells(sharedRow(rules, row, side)));
+  yield lineOf({ type: 'result', document: pairResultDocument(rules, pair) });
+  for (const each of outcome.withdrawn) {
+    const rows = { counterparty, ours: turned(each[side]), theirs: turned(each[otherSide(side)]) };
+    yield lineOf({
+      type: 'withdrawal',
+      id: `${counterparty}/${each.period}/${each.leaf}`,
+      by: each.by,
+      ...rows,
+    });
+  }
+  for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+    const rows = pairedCells(pairedRows(rules, outcome, match));
+    yield lineOf({
+      type: 'match',
+      id: `${counterparty}/${outcome.period}/${leaf}`,
+      kind: match.kind,
+      pass: passName(rules, match),
+      ...rows,
+    });
+  }
+}
+
+type Lists = {
+  [K in 'results' | 'matches' | 'withdrawals' | 'proposals' | 'breaks']: PeriodResult[K][number][];
+};
+
 /**
- * Reads the matches and breaks in a period's folder.
+ * Reads the file in a reading's folder. The results are not verified.
  * @throws `INPUT_UNREADABLE`
  */
-export function readRows(schema: Schema, folder: string): Pick<PeriodResult, 'matches' | 'breaks'> {
+export function readRows(schema: Schema, folder: string): Lists {
   const file = join(folder, ROWS_FILE);
   const { fields, shared } = matchingRules(schema);
   const valueAt = (cell: string | boolean | null = null, field: number): Value => {
@@ -63,8 +132,16 @@ export function readRows(schema: Schema, folder: string): Pick<PeriodResult, 'ma
     if (typeof cell !== 'string' || type === 'string' || type === 'enum') return cell;
     return /^-?\d+$/.test(cell) ? BigInt(cell) : inputError(file, 'a number is damaged');
   };
-  const matches: PeriodResult['matches'][number][] = [];
-  const breaks: PeriodResult['breaks'][number][] = [];
+  const typed = (rows: v.InferOutput<typeof rowsShape>, isShared: boolean) =>
+    rows.map((row) =>
+      toRow(
+        schema,
+        fields.map((_, field) =>
+          !isShared || shared.includes(field) ? valueAt(row[field], field) : undefined,
+        ),
+      ),
+    );
+  const lists: Lists = { results: [], matches: [], withdrawals: [], proposals: [], breaks: [] };
   const decoder = new TextDecoder();
   const bytes = readInput(file, Number.POSITIVE_INFINITY);
   for (let start = 0; start < bytes.length; ) {
@@ -72,22 +149,27 @@ export function readRows(schema: Schema, folder: string): Pick<PeriodResult, 'ma
     if (end < 0) inputError(file, 'it is truncated');
     const line = parseJsonAs(lineShape, decoder.decode(bytes.subarray(start, end)), file);
     start = end + 1;
-    const [, , , counterparty, differences, own, other] = line;
-    const ours = own.map((row) =>
-      toRow(
-        schema,
-        fields.map((_, field) => valueAt(row[field], field)),
-      ),
-    );
-    const theirs = other.map((row) =>
-      toRow(
-        schema,
-        fields.map((_, field) => (shared.includes(field) ? valueAt(row[field], field) : undefined)),
-      ),
-    );
-    if (line[0] === 'match')
-      matches.push({ number: matches.length + 1, kind: line[1], pass: line[2], counterparty, ours, theirs });
-    else breaks.push({ kind: line[1], since: line[2], differences, counterparty, ours, theirs });
+    if (line.type === 'result') {
+      lists.results.push(line.document);
+      continue;
+    }
+    const { counterparty } = line;
+    const rows = {
+      counterparty,
+      ours: typed(line.ours, line.type === 'withdrawal'),
+      theirs: typed(line.theirs, true),
+    };
+    if (line.type === 'match')
+      lists.matches.push({
+        number: lists.matches.length + 1,
+        id: line.id,
+        kind: line.kind,
+        pass: line.pass,
+        ...rows,
+      });
+    else if (line.type === 'withdrawal') lists.withdrawals.push({ id: line.id, by: line.by, ...rows });
+    else if (line.type === 'proposal') lists.proposals.push({ differences: line.differences, ...rows });
+    else lists.breaks.push({ kind: line.kind, since: line.since, differences: line.differences, ...rows });
   }
-  return { matches, breaks };
+  return lists;
 }

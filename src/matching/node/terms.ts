@@ -1,21 +1,21 @@
 /** The terms that a consortium cannot combine with bilateral matching. They are refused before anybody signs. */
 
+import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import type { ConsortiumRules, NewConsortium, Settings } from '../../node/service/consortium-rules.js';
-import { usageError } from '../../system/errors.js';
+import {
+  type ConsortiumRules,
+  type NewConsortium,
+  nextManifestNumber,
+  type Settings,
+} from '../../node/service/consortium-rules.js';
+import { asInput, inputError, usageError } from '../../system/errors.js';
+import { followSuccession } from '../core/succession.js';
 
-/**
- * Refuses a change of manifest from or to matching. Open items and the chain of pair results belong to one manifest.
- * @throws `USAGE_INVALID`
- */
-export function refuseSuccession(): never {
-  usageError(
-    'a manifest for matching has no successor or predecessor: to change members, keys or rules, create a new consortium (docs/guides/run-matching.md)',
-  );
-}
+/** The reason why a node that matches has no `replication.machine`. */
+export const NO_LOG = 'the replicated log needs a consortium without matching rules';
 
 /**
  * Checks that the rules tell a bank with whom each row is to be matched.
@@ -33,7 +33,7 @@ function expectMatchingBanks(schema: Schema, banks: number): void {
  */
 export function expectMatchingManifest({ schema, banks, body }: Manifest): void {
   expectMatchingBanks(schema, banks.length);
-  if (body.roles?.length) usageError('it has roles, but in matching every bank must be able to use the log');
+  if (body.roles?.length) usageError('it has roles, but matching has no log that they could restrict');
   if (body.proofs) usageError('it requires proofs, but matching has no totals to prove');
 }
 
@@ -75,22 +75,32 @@ export const MATCHING_RULES: ConsortiumRules = {
   expectKeyReceipts: () => usageError('--key: these parties match rows and have no table; give --match'),
   expectSettings: expectMatchingSettings,
   expectNodeTerms({ replication }, file) {
-    if (replication?.machine)
-      usageError(`${file}: leave out "replication.machine": matching runs its own state machine`);
+    if (replication?.machine) usageError(`${file}: leave out "replication.machine": ${NO_LOG}`);
     loadSqlite();
   },
-  async createState(directory, manifest, bank) {
-    const { needsLog } = await import('../core/period/machine.js');
-    const { markReplicaNew } = await import('../../replication/node/node-replication.js');
-    const { createMatchingStore } = await import('./store.js');
-    await createMatchingStore({ directory, manifest, bank });
-    if (needsLog(manifest)) markReplicaNew(directory);
+  async createState(directory) {
+    const { openBookStore } = await import('./store.js');
+    openBookStore(directory).close();
+  },
+  async confirmExport(directory, digest) {
+    (await import('./store.js')).confirmExport(directory, digest);
   },
   succession: {
     job: 'matching',
-    expectPossible: refuseSuccession,
-    firstEpoch: refuseSuccession,
-    describeSwitch: refuseSuccession,
-    verify: refuseSuccession,
+    expectPossible(before, after) {
+      if (!before.matching || !after.matching)
+        usageError(
+          'a manifest and its successor must both have matching rules, or neither: create a new consortium',
+        );
+    },
+    firstEpoch: nextManifestNumber,
+    describeSwitch: () => 'a quorum has consented',
+    verify(previous, json, file, suite) {
+      const { successor, epoch } = asInput(file, () => followSuccession(previous.manifest, json, suite));
+      if (epoch !== previous.chain.epoch + 1)
+        inputError(file, `its manifest has the number ${epoch}, which is not the next`);
+      const { succession } = json as { succession: string };
+      return { manifest: successor, chain: { ...genesisChain(successor), epoch }, members: { succession } };
+    },
   },
 };

@@ -86,8 +86,12 @@ export interface BankConfig {
     where?: string[];
     /** The age above which a file is rejected. */
     maxAgeSeconds?: number;
-    /** In matching without an `id`: whether a row that equals one of an earlier export is a new row. */
-    onlyNewRows?: boolean;
+    /** In matching, where it is required: whether each export has all live rows, or only new and amended ones. */
+    export?: 'full' | 'additions';
+    /** In matching: the first day that a full export covers, in the form of `asOf`. Earlier rows stay as they are. */
+    from?: string | number;
+    /** In matching: the conditions that mark a row as cancelled. */
+    cancelledWhere?: string[];
     /** The PostgreSQL publication through which the node follows the table, instead of reading it for each epoch. */
     publication?: string;
   };

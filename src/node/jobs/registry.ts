@@ -57,7 +57,6 @@ export const TABLE: ConsortiumKind = {
 
 const KINDS: readonly ConsortiumKind[] = [
   TABLE,
-  // Bilateral matching runs the log with a state machine of its own.
   {
     ...MATCHING_RULES,
     fileReader: async () => (await import('../datasets/tables.js')).readBookFiles,
@@ -79,11 +78,11 @@ export const kindOf = (schema: Schema): ConsortiumKind =>
   KINDS.find((kind) => kind.isFor(schema)) ?? usageError('no job is registered for this kind of schema');
 
 /**
- * Checks that manifests with these schemas can take part in a reconfiguration.
+ * Checks that a manifest with one schema can be followed by one with the other.
  * @throws `USAGE_INVALID`
  */
-export function expectCanSucceed(...schemas: readonly Schema[]): void {
-  for (const schema of schemas) kindOf(schema).succession.expectPossible?.();
+export function expectCanSucceed(before: Schema, after: Schema): void {
+  for (const schema of [before, after]) kindOf(schema).succession.expectPossible?.(before, after);
 }
 
 /** Returns the configuration of a genesis manifest. */

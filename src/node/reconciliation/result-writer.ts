@@ -314,7 +314,10 @@ export class ResultWriter {
    * counted or touched.
    * @throws `OUTPUT_FAILED`
    */
-  prune(onRemoved: (epoch: number) => void, published = this.progress.published): void {
+  prune(
+    onRemoved: (epoch: number) => void,
+    { published = this.progress.published, sealNames = /^seal\.json$/ } = {},
+  ): void {
     const { results, keepResults } = this.config;
     if (keepResults === undefined || this.#prunedAt === published || !existsSync(results)) return;
     asOutput(results, () => {
@@ -334,7 +337,7 @@ export class ResultWriter {
         this.#prunedAt = published;
       } else {
         const folder = epochFolder(results, oldest);
-        this.#keepSeal(oldest);
+        this.#keepSeal(oldest, sealNames);
         renameSync(folder, temporaryBeside(folder));
         onRemoved(oldest);
         this.#sweep();
@@ -343,9 +346,10 @@ export class ResultWriter {
   }
 
   /** Copies the seal of a folder that is about to be deleted, and the files from which the ledger is computed. */
-  #keepSeal(epoch: number): void {
+  #keepSeal(epoch: number, sealNames: RegExp): void {
     const { results } = this.config;
-    const names = ['seal.json', OBSERVATIONS_FILE];
+    const seals = readdirSync(epochFolder(results, epoch)).filter((name) => sealNames.test(name));
+    const names = [...seals, OBSERVATIONS_FILE];
     const changeOf = (folder: string) => unlessRefused(() => lastChangeOf(folder));
     const [, ...remaining] = epochFolders(results);
     const next = remaining.find((folder) => changeOf(folder) !== null);
@@ -361,8 +365,7 @@ export class ResultWriter {
       const file = join(epochFolder(results, epoch), name);
       if (existsSync(file)) files.set(name, [readInput(file)]);
     }
-    if (files.has('seal.json'))
-      replaceDirectory(epochFolder(sealsFolder(results), epoch), files, FOLDER_MODE);
+    if (seals.length > 0) replaceDirectory(epochFolder(sealsFolder(results), epoch), files, FOLDER_MODE);
   }
 
   /**

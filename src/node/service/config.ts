@@ -99,6 +99,16 @@ export const sharedNatsSchema = strictSection({
   ),
 });
 
+const rollingDay = v.union(
+  [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
+  'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
+);
+
+const conditions = v.array(
+  v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
+  'must be a list of conditions',
+);
+
 /** The schema of `node.json`. Relative paths are resolved against its folder. */
 export const configSchema = strictSection({
   bank: text,
@@ -132,20 +142,12 @@ export const configSchema = strictSection({
     strictSection({
       source: text,
       skipBadRows: v.optional(flag, false),
-      asOf: v.optional(
-        v.union(
-          [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
-          'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
-        ),
-      ),
-      where: v.optional(
-        v.array(
-          v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
-          'must be a list of conditions',
-        ),
-      ),
+      asOf: v.optional(rollingDay),
+      where: v.optional(conditions),
       maxAgeSeconds: v.optional(integerIn(1)),
-      onlyNewRows: v.optional(flag),
+      export: v.optional(oneOf(['full', 'additions'])),
+      from: v.optional(rollingDay),
+      cancelledWhere: v.optional(conditions),
       publication: v.optional(text),
     }),
   ),

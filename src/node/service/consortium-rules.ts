@@ -4,9 +4,18 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../../consortium/manifest/proof-terms.js';
 import type { Schema } from '../../data/schema/schema-types.js';
+import { usageError } from '../../system/errors.js';
 import type { Inspection } from './inspection.js';
 import type { Job, JobContext } from './job.js';
-import type { Succession } from './reconfiguration.js';
+import type { ConsortiumConfiguration, Succession } from './reconfiguration.js';
+
+/** The `firstEpoch` of a {@link Succession} without epochs, where it only numbers the manifests. */
+export function nextManifestNumber({ chain }: ConsortiumConfiguration, given: number | undefined): number {
+  const next = chain.epoch + 1;
+  if ((given ?? next) !== next)
+    usageError(`leave out --epoch: without a table, the next manifest has the number ${next}`);
+  return next;
+}
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
@@ -72,8 +81,10 @@ export interface ConsortiumRules {
   expectSettings?(settings: Settings, consortium: NewConsortium): void;
   /** Checks that a node could run with the terms in `file`, among so many banks. */
   expectNodeTerms?(terms: NodeTerms, file: string): void;
+  /** Records the operator's confirmation of an export that the node has held back. */
+  confirmExport?(directory: string, digest: string): Promise<void>;
   /** Creates the files that a new node needs in its state folder, beside the bank's store. */
-  createState?(directory: string, manifest: Manifest, bank: string): Promise<void>;
+  createState?(directory: string): Promise<void>;
 }
 
 /** The setup of a job that runs beside the main one, if a node's terms turn it on. */

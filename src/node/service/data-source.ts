@@ -39,10 +39,19 @@ interface ReadContext {
   readonly scratch?: ScratchOptions;
 }
 
-function dayBefore(time: number, timeZone: string | undefined, days: number): string {
+/** Returns the day of a time in a time zone, counted from 1970-01-01. */
+export function dayAt(time: number, timeZone: string | undefined): bigint {
   const parts = new Intl.DateTimeFormat('en-US', { timeZone: timeZone ?? 'UTC' }).formatToParts(time);
   const part = (name: string): number => Number(parts.find(({ type }) => type === name)!.value);
-  return formatDay(daysFromCivil(part('year'), part('month'), part('day'))! - BigInt(days));
+  return daysFromCivil(part('year'), part('month'), part('day'))!;
+}
+
+/** Returns a setting such as `data.asOf` as `yyyy-mm-dd`. A number counts back from the day of the run. */
+export function resolveDay(
+  day: string | number | undefined,
+  { due, epochs }: ReadContext,
+): string | undefined {
+  return typeof day === 'number' ? formatDay(dayAt(due || wallTime(), epochs?.timezone) - BigInt(day)) : day;
 }
 
 /**
@@ -90,10 +99,10 @@ export type BadRowHandler = (row: {
  * after reading it.
  * @throws `INPUT_UNREADABLE` if the export is too old; `EXPORT_NOT_AT_CUT`
  */
-export function locateExport({ data, bank, epochs, due }: ExportSettings, schema: Schema, epoch: number) {
+export function locateExport(settings: ExportSettings, schema: Schema, epoch: number) {
+  const { data, bank, due } = settings;
   if (!data) inputError('node.json', 'it has no "data", so this node takes part in no epoch');
-  const asOf =
-    typeof data.asOf === 'number' ? dayBefore(due || wallTime(), epochs?.timezone, data.asOf) : data.asOf;
+  const asOf = resolveDay(data.asOf, settings);
   const file = data.source.replaceAll('{epoch}', String(epoch));
   const { from } = locate(file);
   if (isUrl(from) && data.maxAgeSeconds) inputError(file, 'a database has no age: leave "maxAgeSeconds" out');

@@ -144,6 +144,8 @@ export interface MainJob extends Job {
   /** The word for the work that yields one result, such as `epoch`. */
   readonly unit: string;
   readonly schedule: Schedule;
+  /** The number of banks that a result takes, if it is not the manifest's quorum. */
+  readonly quorum?: number;
   /** The number of the result that is being worked on, or of the next one. It is null until it is known. */
   readonly current: number | null;
   /** The number of the result that a request would be for. */

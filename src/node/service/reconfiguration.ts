@@ -46,8 +46,8 @@ export interface ConsortiumConfiguration {
 export interface Succession {
   /** The name of the job through which the banks agree on a successor. */
   readonly job: string;
-  /** Throws `USAGE_INVALID` if such a manifest can have neither a successor nor a predecessor. */
-  expectPossible?(): void;
+  /** Throws `USAGE_INVALID` if a manifest with one schema cannot be followed by one with the other. */
+  expectPossible?(before: Manifest['schema'], after: Manifest['schema']): void;
   /**
    * Returns the successor's first epoch, given the value of `--epoch`.
    * @throws `USAGE_INVALID`
@@ -215,6 +215,10 @@ export function storeForwarded(
   writeReconfiguration(folder, chain.epoch, members);
 }
 
+/** Returns the frame that carries a stored reconfiguration to a peer. */
+export const forwardingFrame = (folder: string, epoch: number): Uint8Array =>
+  encodeFrame('succession', readInput(reconfigurationFile(folder, epoch), MAX_RECONFIGURATION_BYTES));
+
 /**
  * Forwards the reconfiguration to banks that missed it: accepts links under the previous manifest, and
  * answers a message on them with the reconfiguration if `mayAnswer` allows it. These links dial nobody and
@@ -231,10 +235,7 @@ export async function openForwarding(
   mayAnswer: (from: number) => boolean,
   report: (event: LinkEvent) => void,
 ): Promise<PeerTransport> {
-  const message = encodeFrame(
-    'succession',
-    readInput(reconfigurationFile(successors, consortium.chain.epoch), MAX_RECONFIGURATION_BYTES),
-  );
+  const message = forwardingFrame(successors, consortium.chain.epoch);
   const onEvent = (event: LinkEvent): void => {
     if (event.type === 'refused' && event.reason === 'not-renewed') void old.stop();
     else report(event);

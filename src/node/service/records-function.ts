@@ -14,7 +14,7 @@ import { bankError } from './bank-error.js';
  * @stable
  */
 export interface RecordsRequest {
-  /** The epoch that the records are for or, in bilateral matching, the period. */
+  /** The epoch that the records are for or, in bilateral matching, the number of the reading. */
   readonly epoch: number;
   /**
    * The time that names the run, which is the same at all banks: the scheduled time or, for a requested epoch,

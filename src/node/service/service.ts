@@ -336,7 +336,8 @@ export class NodeService {
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
     expectCompatibleSuccessor(consortium.manifest, manifest);
-    consortium.successionOf(manifest).expectPossible?.();
+    for (const each of [consortium.manifest, manifest])
+      consortium.successionOf(each).expectPossible?.(consortium.manifest.schema, manifest.schema);
     for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
     await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
     return manifest;
@@ -456,6 +457,7 @@ export class NodeService {
       failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
+      quorum: this.#main.quorum,
       transport: this.#describeTransport(),
       hasToken: this.#hasToken,
       isStoreLost: this.options.log === 'lost',

@@ -32,7 +32,7 @@ export class ReconfigurationHandshake {
 
   /** @param signature this bank's signature, if it signed before a restart */
   constructor(
-    private readonly options: BarrierOptions,
+    private readonly options: Pick<BarrierOptions, 'thresholds' | 'delta' | 'lingerMs' | 'verify'>,
     private readonly epoch: number,
     readonly successor: Uint8Array,
     private signature: Uint8Array | null = null,
@@ -70,7 +70,11 @@ export class ReconfigurationHandshake {
   }
 
   /** Signs, collects signatures and has the reconfiguration stored, as far as the statuses allow. */
-  advance(board: StatusBoard, outbox: Outbox<BarrierOutput>, now: number): void {
+  advance(
+    board: Pick<StatusBoard, 'present' | 'consentsTo'>,
+    outbox: Outbox<BarrierOutput>,
+    now: number,
+  ): void {
     const { epoch, successor, options } = this;
     const { quorum } = options.thresholds;
     const consents = board.consentsTo(epoch, successor);

@@ -69,19 +69,22 @@ interface StatusMessage extends BarrierStatus {
   readonly sentAt: number;
 }
 
+/** The codec of a consent, or of its absence. */
+export const consentCodec = nullable(
+  struct<ReconfigurationConsent>({
+    successor: fixed(32, 'successor'),
+    signature: nullable(fixed(64, 'signature')),
+    done: bool,
+  }),
+);
+
 const codec = struct<StatusMessage>({
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
   run: varint,
   served: varint,
-  consent: nullable(
-    struct<ReconfigurationConsent>({
-      successor: fixed(32, 'successor'),
-      signature: nullable(fixed(64, 'signature')),
-      done: bool,
-    }),
-  ),
+  consent: consentCodec,
   sentAt: varint,
 });
 

@@ -24,8 +24,6 @@ export class ReplicationJob implements Job {
     sections: () => replicationSections(this.access),
     measure: (metrics) => metrics.addText(this.replica?.metrics() ?? ''),
   };
-  /** Called when the replica's state may have changed. */
-  onStateChanged = (): void => {};
   readonly #isOn: boolean;
   #consortium: ConsortiumConfiguration;
   #running: NodeReplication | null = null;
@@ -88,7 +86,6 @@ export class ReplicationJob implements Job {
       machine: this.machine,
       dependencies: service,
       transports: shareTransport(transport),
-      onStateChanged: () => this.onStateChanged(),
     });
     // Links may have come up meanwhile, to peers whose decisions were not open yet.
     this.resend();

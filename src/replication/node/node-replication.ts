@@ -122,8 +122,6 @@ export interface ReplicationOptions {
   readonly links: SessionLinks;
   /** The state that the operator gave with `--log`, if any. */
   readonly statedLog: LogState | undefined;
-  /** Called when the replica's state may have changed. */
-  readonly onStateChanged: () => void;
 }
 
 /** The running replica and decisions of a node. */
@@ -219,8 +217,6 @@ export class NodeReplication implements ReplicationAccess {
       transport: transports.log,
       onOutput: (output) => {
         for (const event of output) this.#onReplica(event);
-        if (output.some(({ type }) => type === 'executed' || type === 'restored'))
-          this.options.onStateChanged();
       },
       onFailure: (failure) => this.#onReplicaFailure(failure),
     }).catch((error) => {

@@ -5,7 +5,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isTable } from '../../data/schema/schema.js';
-import type { ConsortiumRules } from '../../node/service/consortium-rules.js';
+import { type ConsortiumRules, nextManifestNumber } from '../../node/service/consortium-rules.js';
 import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { isCertified } from '../core/linear/checkpoints.js';
@@ -31,12 +31,7 @@ export const LOG_RULES: ConsortiumRules = {
   },
   succession: {
     job: 'replication',
-    firstEpoch({ chain }, given) {
-      const next = chain.epoch + 1;
-      if ((given ?? next) !== next)
-        usageError(`leave out --epoch: without a table, the next manifest has the number ${next}`);
-      return next;
-    },
+    firstEpoch: nextManifestNumber,
     describeSwitch: () => 'a quorum has consented',
     verify(previous, json, file, suite) {
       const { successor, final } = readLogReconfiguration(previous.manifest, json, file, suite);

@@ -211,7 +211,7 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
       }) as Partial<OpenBankOptions>;
     await world.open('a', { ...book('b', -5), pin: PIN });
     await world.open('b', book('a', 5));
-    await world.bank('a').periods.request();
+    for (const bank of 'ab') await world.bank(bank).periods.request();
     const { value } = await world.bank('b').periods.results().next();
     expect(value).toMatchObject({ matches: [{ ours: [{ id: '1' }] }] });
   });

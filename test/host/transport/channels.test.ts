@@ -46,7 +46,7 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
     log: 5,
     decisions: 6,
     matching: 7,
-    'period-requests': 8,
+    consents: 8,
   });
   for (const channel of CHANNELS)
     expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });

@@ -64,7 +64,7 @@ function idsIn(bank: string, period: number, file: string): string[] {
   return rows.flatMap(({ cells }) => cells[head!.cells.indexOf('our_id')] || []).sort();
 }
 
-it('the guide leads two banks to a period whose seal verifies', async () => {
+it('the guide leads two banks to a period whose result verifies', async () => {
   const addresses = await freeAddresses(3);
   const blocks = blocksOf(GUIDE.replaceAll(/127\.0\.0\.1:740(\d)/g, (_, i) => addresses[i]!));
   for (const { title, code } of blocks) if (title) world.write(title, code);
@@ -76,6 +76,15 @@ it('the guide leads two banks to a period whose seal verifies', async () => {
   expect(await type(nodes!)).toEqual([0, 0]);
   expect(await type(verify!)).toEqual([0, 0]);
   expect([idsIn('north', 1, 'matched.csv'), idsIn('north', 1, 'breaks.csv')]).toEqual([['n1'], ['n2']]);
+
+  // A single run fails on an export that is cut short, and the next takes it in once it is confirmed.
+  world.write('north.csv', 'id,bank,ref,amount\n');
+  world.alter('north/node.json', { epochs: {} });
+  expect(await type(nodes!.slice(0, 1))).toEqual([1]);
+  const [confirm] = /node confirm \w+/.exec(JSON.stringify(world.lines))!;
+  expect(await type([`${confirm} --config north/node.json`])).toEqual([0]);
+  expect(await type(nodes!)).toEqual([0, 0]);
+  expect(idsIn('south', 2, 'breaks.csv')).toEqual(['s1']);
 });
 
 it('four nodes match each row once over three periods, although one is killed in mid-period', async () => {
@@ -87,7 +96,7 @@ it('four nodes match each row once over three periods, although one is killed in
       headers: { authorization: `Bearer ${world.text(`${bank}/token`).trim()}` },
     });
   const request = async (): Promise<void> => {
-    for (const bank of ['north', 'south']) expect((await call(bank, '/epochs', 'POST')).status).toBe(202);
+    for (const bank of BANKS) expect((await call(bank, '/epochs', 'POST')).status).toBe(202);
   };
   const others = (bank: string) => BANKS.filter((other) => other !== bank);
   // Each pair has one payment a period. West books its side of each a period late, and exports only new rows.
@@ -105,10 +114,11 @@ it('four nodes match each row once over three periods, although one is killed in
   world.write('consortium.json', { schema: 'schema.json', banks, epochs: { gatherMs: 120_000 } });
   for (const bank of BANKS) deliver(bank, 1);
   const init = BANKS.map(
-    (bank) => `node init consortium.json --bank ${bank} --data ${bank}.csv --http ${http(bank)}`,
+    (bank) =>
+      `node init consortium.json --bank ${bank} --data ${bank}.csv --export ${bank === 'west' ? 'additions' : 'full'} --http ${http(bank)}`,
   );
   expect(await type(init, '--kdf-cost', '10')).toEqual([0, 0, 0, 0]);
-  world.alter('east/node.json', { data: { source: '../east.csv', maxAgeSeconds: 3600 } });
+  world.alter('east/node.json', { data: { source: '../east.csv', export: 'full', maxAgeSeconds: 3600 } });
   const ended = (period: number) => Promise.all(BANKS.map((bank) => world.summary(bank, period)));
 
   await start(BANKS);
@@ -119,8 +129,9 @@ it('four nodes match each row once over three periods, although one is killed in
   for (const bank of others('east')) deliver(bank, 2);
   utimesSync('east.csv', 0, 0);
   await request();
-  await until(async () =>
-    /^concordat_period_signed_pairs 2$/m.test(await (await call('west', '/metrics')).text()),
+  await until(
+    async () =>
+      (await (await call('west', '/metrics')).text()).match(/^concordat_pair_period\S+ 2$/gm)?.length === 2,
   );
   await kill('west');
   // The rows that west has offered are in its store, so it does not read this export in period 2.
@@ -143,12 +154,15 @@ it('four nodes match each row once over three periods, although one is killed in
       expect(idsIn(bank, period, 'matched.csv')).toEqual(matched.sort());
       expect(idsIn(bank, period, 'breaks.csv')).toEqual(bank === 'west' ? [] : [`west-${period}`]);
     }
-    const seals = BANKS.map((bank) => `${bank}/results/00000${period}/seal.json`);
-    expect(new Set(seals.map((seal) => world.text(seal))).size).toBe(1);
-    expect(await type([`verify --manifest north/manifest.json ${seals[3]}`])).toEqual([0]);
+    const results = [
+      `north/results/00000${period}/pair-west-${period}.json`,
+      `west/results/00000${period}/pair-north-${period}.json`,
+    ];
+    expect(world.text(results[0]!)).toBe(world.text(results[1]!));
+    expect(await type([`verify --manifest north/manifest.json ${results[1]}`])).toEqual([0]);
   }
   expect(readdirSync('west/results')).toEqual(['000001', '000002', '000003']);
-  expect(world.lines.filter(({ bank, msg }) => bank === 'west' && msg === 'period begun')).toHaveLength(3);
+  expect(world.lines.filter(({ bank, msg }) => bank === 'west' && msg === 'export read')).toHaveLength(3);
 
   const metrics = await (await call('north', '/metrics')).text();
   expect(metrics).toContain('concordat_last_period_pairs{state="confirmed"} 3\n');
@@ -159,6 +173,6 @@ it('four nodes match each row once over three periods, although one is killed in
   expect(await (await call('north', '/epochs/3/matched.csv')).text()).toBe(
     world.text('north/results/000003/matched.csv'),
   );
-  expect((await call('north', '/epochs/3/open-items.json')).status).toBe(404);
+  expect((await call('north', '/epochs/3/rows.jsonl')).status).toBe(404);
   expect(JSON.stringify(world.lines)).not.toContain('ref-');
 });

@@ -7,7 +7,7 @@ import { epochFolder } from '../../../src/node/ledger/files.js';
 import { EmbeddedWorld } from '../../node/bank/embedded-world.js';
 import { founded, freeAddresses, KEYS, PASSWORD, until } from '../../node/service/world.js';
 
-export const schema = defineSchema({
+export const DEFINITION = {
   name: 'payments',
   version: 1,
   fields: {
@@ -23,9 +23,14 @@ export const schema = defineSchema({
     mirror: { amount: 'negate' },
     passes: [{ key: ['ref'] }],
   },
-});
+} as const;
 
-/** A short Δ, so that nothing lingers. A period's cut-off is still a minute away. */
+export const schema = defineSchema(DEFINITION);
+
+/** A pass that tolerates a fee. */
+export const TOLERANT = { name: 'fees', key: ['ref'], tolerance: { amount: { absolute: '1' } } };
+
+/** A short Δ, so that nothing lingers. An attempt's deadline is still a minute away. */
 const DELTA = 100;
 
 /** Banks in this process that match their rows, on real files and TLS. */
@@ -46,6 +51,7 @@ export class MatchingWorld extends EmbeddedWorld {
         keys: { keystore: 'keystore.json', passwordFile: '../password' },
         listen: peers[bank],
         peers,
+        epochs: { gatherMs: 60_000 },
       };
       this.write(`${bank}/node.json`, { ...config, ...changes });
     }

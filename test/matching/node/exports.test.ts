@@ -1,0 +1,186 @@
+/** Two days of exported files on real nodes, under each declaration of what an export is. */
+
+import { expect, it, onTestFinished } from 'vitest';
+import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
+import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import type { BankConfig } from '../../../src/node/bank/bank-config.js';
+import { MatchingWorld } from './world.js';
+
+/** The rows of a and of b on one day. Each is `id reference amount`, then optionally a text, a state and an age in days. */
+type Day = readonly [ours: string, theirs: string];
+
+interface Case {
+  readonly data?: Partial<NonNullable<BankConfig['data']>>;
+  readonly days: readonly Day[];
+  /** The total of a over the standing matches. */
+  readonly matched: number;
+  /** The references of the breaks, which both banks must have. */
+  readonly breaks: readonly string[];
+}
+
+const ADDITIONS = { export: 'additions' } as const;
+const FIRST: Day = ['1 P1 -100; 2 P2 -250', '1 P1 100; 2 P2 250'];
+const OLD: Day = ['1 P1 -100 x live 40; 2 P2 -250; 3 P3 -7', '1 P1 100 x live 40; 2 P2 250; 3 P3 7'];
+
+const CASES: Record<string, Case> = {
+  'a new text makes no new payment, and a corrected row leaves no copy': {
+    days: [
+      ['1 P1 -100 rent; 2 P2 -2500', FIRST[1]],
+      ['1 P1 -100 March; 2 P2 -250', FIRST[1]],
+    ],
+    matched: -350,
+    breaks: [],
+  },
+  'a new text makes no new payment without ids': {
+    days: [
+      ['_ P1 -100 rent', '_ P1 100'],
+      ['_ P1 -100 March', '_ P1 100'],
+    ],
+    matched: -100,
+    breaks: [],
+  },
+  'a correction among additions replaces its row': {
+    data: ADDITIONS,
+    days: [
+      ['1 P1 -1000', '1 P1 100'],
+      ['1 P1 -100', ''],
+    ],
+    matched: -100,
+    breaks: [],
+  },
+  'an open row that is filtered out is not matched later': {
+    data: { where: ['State != void'] },
+    days: [
+      [FIRST[0], '1 P1 100'],
+      ['1 P1 -100; 2 P2 -250 x void', FIRST[1]],
+    ],
+    matched: -100,
+    breaks: ['P2'],
+  },
+  'a match does not outlive a row that is absent': {
+    days: [FIRST, ['1 P1 -100', FIRST[1]]],
+    matched: -100,
+    breaks: ['P2'],
+  },
+  'among additions only a mark cancels': {
+    data: { ...ADDITIONS, cancelledWhere: ['State = void'] },
+    days: [FIRST, ['2 P2 -250 x void', '']],
+    matched: -100,
+    breaks: ['P2'],
+  },
+  'a rolling first date keeps earlier rows, and cancels later ones': {
+    data: { from: 30 },
+    days: [OLD, ['2 P2 -250', OLD[1]]],
+    matched: -350,
+    breaks: ['P3'],
+  },
+  'an amendment at both banks corrects the agreed balance': {
+    days: [FIRST, ['1 P1 -100; 2 P2 -4000', '1 P1 100; 2 P2 4000']],
+    matched: -4100,
+    breaks: [],
+  },
+  'an amendment at one bank is a break at both': {
+    days: [FIRST, ['1 P1 -100; 2 P2 -4000', FIRST[1]]],
+    matched: -100,
+    breaks: ['P2'],
+  },
+  'an amendment that is taken back matches again': {
+    days: [FIRST, ['1 P1 -100; 2 P2 -4000', FIRST[1]], FIRST],
+    matched: -350,
+    breaks: [],
+  },
+  'a second debit on the next statement is a break': {
+    data: ADDITIONS,
+    days: [FIRST, ['3 P3 -15', '3 P1 100; 4 P3 15']],
+    matched: -365,
+    breaks: ['P1'],
+  },
+  'a second debit without an id is a break': {
+    data: ADDITIONS,
+    days: [
+      ['_ P1 -100', '_ P1 100'],
+      ['_ P3 -15', '_ P1 100; _ P3 15'],
+    ],
+    matched: -115,
+    breaks: ['P1'],
+  },
+  'a statement that is read twice counts once': {
+    data: ADDITIONS,
+    days: [
+      ['_ P1 -100', '_ P1 100'],
+      ['', '_ P1 100'],
+    ],
+    matched: -100,
+    breaks: [],
+  },
+};
+
+const NOW = Date.now();
+
+function csvOf(rows: string): string {
+  const lines = rows
+    .split('; ')
+    .filter(Boolean)
+    .map((row) => {
+      const [id, reference, amount, text = '', state = 'live', age = '0'] = row.split(' ');
+      const date = new Date(NOW - Number(age) * 86_400_000).toJSON().slice(0, 10);
+      return `${id === '_' ? '' : id},ACC-1,EUR,${date},${amount}.00,${reference},,${text},${state}\n`;
+    });
+  return `id,account,currency,value_date,amount,owner_reference,batch,information,State\n${lines.join('')}`;
+}
+
+async function openBanks(data: Case['data']): Promise<MatchingWorld> {
+  const world = new MatchingWorld();
+  onTestFinished(async () => {
+    await world.closeAll();
+    world.remove();
+  });
+  await world.configureBanks(
+    2,
+    { data: { source: '{epoch}.csv', export: 'full', ...data } },
+    parseSchema(readyRules('nostro')),
+  );
+  await world.open('ab', { records: undefined });
+  return world;
+}
+
+async function deliver(world: MatchingWorld, number: number, day: Day): Promise<void> {
+  for (const [side, bank] of [...'ab'].entries()) {
+    world.write(`${bank}/${number}.csv`, csvOf(day[side]!));
+    await world.bank(bank).periods.request();
+  }
+}
+
+it('a row that is left out as unreadable is not cancelled without a confirmation', async () => {
+  const world = await openBanks({ skipBadRows: true });
+  await deliver(world, 1, FIRST);
+  for (const bank of 'ab') await world.summary(bank, 1);
+  await deliver(world, 2, ['1 P1 -100; 2 P2 what', FIRST[1]]);
+  await world.said('a', 'rows not offered');
+  expect(world.errors[0]).toMatchObject({ error: { code: 'EXPORT_UNCONFIRMED' } });
+  world.write('a/2.csv', csvOf(FIRST[0]));
+  expect(await world.summary('a', 2)).toMatchObject({
+    read: { added: 0, cancelled: 0 },
+    reconciled: 0,
+    open: 0,
+  });
+});
+
+it.each(Object.entries(CASES))('%s', async (_, { data, days, matched, breaks }) => {
+  const world = await openBanks(data);
+  for (const [index, day] of days.entries()) {
+    await deliver(world, index + 1, day);
+    for (const bank of 'ab') await world.summary(bank, index + 1);
+  }
+  for (const [bank, total] of Object.entries({ a: matched, b: -matched })) {
+    const { value } = await world
+      .bank(bank)
+      .periods.results({ after: days.length - 1 })
+      .next();
+    const rows = value!.breaks.flatMap(({ ours, theirs }) => [...ours, ...theirs]);
+    expect([...new Set(rows.map((row) => row.owner_reference))]).toEqual(breaks);
+    expect(world.json(`${bank}/results/00000${days.length}/balances.json`)).toMatchObject({
+      balances: [{ matched: `${total}.00` }],
+    });
+  }
+});
