@@ -1,4 +1,4 @@
-// Measures all bytes that the banks send in one period of matching, with log and seal, beside swapping files.
+// Measures all bytes that the banks send in one period of matching, beside swapping files.
 //
 //   npm run bench -- pairs [PART…] [--banks 100] [--rows 1000000]
 //
@@ -23,7 +23,7 @@ interface Input {
 }
 
 const NOT_EQUAL = 0.024;
-const TARGETS: Readonly<Record<string, number>> = { usual: 9e6, late: 12e6 };
+const TARGETS: Readonly<Record<string, number>> = { usual: 8.4e6, late: 12e6 };
 const ALPHABET = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'];
 
 const TRADES = parseSchema({

@@ -51,12 +51,16 @@ export interface GenerateBooksOptions {
   readonly errorRate?: number;
   /** The number of the period, from 0. Each has 20 business days, and ids and references of its own. */
   readonly period?: number;
+  /** The share of payments with one of fifteen round amounts. The default is 0.25. */
+  readonly roundShare?: number;
+  /** Whether the first bank's rows have references. By default they do. */
+  readonly hasReferences?: boolean;
   readonly random: Random;
 }
 
 /** Generated books, and the truth about them. */
 export interface GeneratedBooks {
-  /** The ready nostro rules with the fields `counterparty` and `id`. */
+  /** The ready nostro rules with the field `counterparty`. */
   readonly schema: Schema;
   /** The rows of each bank, by its name. */
   readonly books: Map<string, BookRow[]>;
@@ -83,18 +87,28 @@ const ERRORS = Object.entries(ERROR_SHARES).flatMap(([error, share]) =>
   Array<BookingError>(share).fill(error as BookingError),
 );
 
+const { id: ID_FIELD, ...OTHER_FIELDS } = NOSTRO_RULES.fields;
+
 /** Returns the schema of generated books. */
 export const booksSchema = (): Schema =>
   parseSchema({
     name: 'books',
     version: 1,
-    fields: { id: { type: 'string' }, counterparty: { type: 'string' }, ...NOSTRO_RULES.fields },
-    matching: { ...NOSTRO_RULES.matching, id: 'id', counterparty: 'counterparty' },
+    fields: { id: ID_FIELD, counterparty: { type: 'string' }, ...OTHER_FIELDS },
+    matching: { ...NOSTRO_RULES.matching, counterparty: 'counterparty' },
   });
 
 /** Generates one period's books. The same options give the same books. */
 export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
-  const { banks, payments, errorRate = 0.2, period = 0, random } = options;
+  const {
+    banks,
+    payments,
+    errorRate = 0.2,
+    period = 0,
+    roundShare = 0.25,
+    hasReferences = true,
+    random,
+  } = options;
   const days = businessDays((period + 2) * DAYS_PER_PERIOD);
   const books: GeneratedBooks['books'] = new Map(banks.map((bank) => [bank, []]));
   const truth: GeneratedBooks['truth'] = new Map();
@@ -117,7 +131,7 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
         currency,
         days[day]!,
         amount,
-        reference,
+        hasReferences || bank !== banks[0] ? reference : null,
         batch ?? null,
         null,
       ];
@@ -125,7 +139,12 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
       truth.set(id, { payment, error });
     };
     const reference = `P${period}-${100_000 + number}`;
-    const entry = drawEntry(random, period * DAYS_PER_PERIOD + random.int(DAYS_PER_PERIOD), reference);
+    const entry = drawEntry(
+      random,
+      period * DAYS_PER_PERIOD + random.int(DAYS_PER_PERIOD),
+      reference,
+      roundShare,
+    );
     book(0, number, entry);
     for (const each of misbook(random, entry, error, reference)) book(1, number, each);
     if (error === 'tie') book(0, payments + number, { ...entry, reference: `T${reference}` });
@@ -142,11 +161,11 @@ function businessDays(count: number): bigint[] {
   return days;
 }
 
-function drawEntry(random: Random, day: number, ownReference: string): Entry {
+function drawEntry(random: Random, day: number, ownReference: string, roundShare: number): Entry {
   // The earlier round amounts are the more frequent ones. The others have four to eight digits.
   const round = ROUND_EUROS[random.int(1 + random.int(ROUND_EUROS.length))]! * 100;
   const magnitude = random.pick([1e3, 1e4, 1e5, 1e6, 1e7]);
-  const cents = random.chance(0.25) ? round : magnitude + random.int(9 * magnitude);
+  const cents = random.chance(roundShare) ? round : magnitude + random.int(9 * magnitude);
   const kind = random.next();
   const reference = kind < 0.05 ? null : kind < 0.08 ? random.pick(RECURRING_REFERENCES) : ownReference;
   return { day, cents, reference };

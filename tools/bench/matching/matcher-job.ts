@@ -54,7 +54,7 @@ async function match(): Promise<void> {
   const read = async (file: string) => (await readBook(schema, await openSource(file))).rows;
   const books = { first: await read(files[0]), second: await read(files[1]) };
   done('read', `${SIDES.map((side) => books[side].length).join(' and ')} rows`);
-  const rowsOf = (side: Side) => books[side].map((values) => sharedRow(rules, values, side));
+  const rowsOf = (side: Side) => books[side].map(({ values }) => sharedRow(rules, values, side));
   const rows = { first: rowsOf('first'), second: rowsOf('second') };
   const { matches } = matchRows(rules, rows);
   done('mirror and match', `${matches.length} matches`);

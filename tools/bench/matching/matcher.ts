@@ -100,12 +100,26 @@ function speed(): string[] {
 function accuracy(): string[] {
   const percent = (share: number): string => `${(100 * share).toFixed(2)}%`;
   const lines = [2000, 20_000, 100_000].flatMap((payments) =>
-    [0.05, 0.2, 0.5].map((errorRate) => {
-      const { matchedShare, precision } = scoreMatcher(generate(payments, errorRate));
-      return `| ${grouped(payments)} | ${100 * errorRate}% | ${percent(matchedShare)} | ${percent(precision)} |`;
-    }),
+    [true, false].flatMap((hasReferences) =>
+      [0.25, 0.8].map((roundShare) => {
+        const books = generateBooks({
+          banks: ['a', 'b'],
+          payments,
+          roundShare,
+          hasReferences,
+          random: new Random(1),
+        });
+        const { matchedShare, precision, coverage } = scoreMatcher(books);
+        const figures = [matchedShare, precision, coverage].map(percent).join(' | ');
+        return `| ${grouped(payments)} | ${hasReferences ? 'yes' : 'no'} | ${100 * roundShare}% | ${figures} |`;
+      }),
+    ),
   );
-  return ['| payments | with an error | rows matched | precision |', '|---|---|---|---|', ...lines];
+  return [
+    '| payments, a fifth with an error | shared references | with one of 15 amounts | rows matched | precision | true pairs matched or proposed |',
+    '|---|---|---|---|---|---|',
+    ...lines,
+  ];
 }
 
 try {

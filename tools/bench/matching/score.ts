@@ -2,6 +2,7 @@
 
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
+import { findOffsets } from '../../../src/matching/core/matcher/preparation.js';
 import { canonicalRows, SIDES, type Side } from '../../../src/matching/core/rows.js';
 import type { GeneratedBooks } from './generate-books.js';
 
@@ -11,6 +12,8 @@ export interface MatcherScore {
   readonly matchedShare: number;
   /** The share of the matches whose rows all record one payment. */
   readonly precision: number;
+  /** The right matches and the right proposals, as a share of the payments that both banks have booked. */
+  readonly coverage: number;
   readonly ambiguousRows: number;
 }
 
@@ -33,16 +36,30 @@ export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherS
       paymentsWith.set(key, [...(paymentsWith.get(key) ?? []), truth.get(id)!.payment]);
     }
 
-  const { matches, ambiguous } = matchRows(rules, { first: sides.first.shared, second: sides.second.shared });
-  const reconciled = matches
-    .filter(({ kind }) => kind !== 'with-differences')
-    .map((match) => SIDES.flatMap((side) => match[side].map((i) => paymentsWith.get(contents(side, i))!)));
-  const correct = reconciled.filter((rows) =>
-    rows[0]!.some((payment) => rows.every((payments) => payments.includes(payment))),
+  // As in a book, a booking and its reversal are not offered.
+  const offsetsOf = (side: Side) => findOffsets(rules, sides[side].shared).flat();
+  const history = { handOnly: { first: offsetsOf('first'), second: offsetsOf('second') }, withdrawn: [] };
+  const { matches, ambiguous, proposals } = matchRows(
+    rules,
+    { first: sides.first.shared, second: sides.second.shared },
+    [],
+    history,
+  );
+  const paymentsOf = (match: Record<Side, readonly number[]>) =>
+    SIDES.flatMap((side) => match[side].map((i) => paymentsWith.get(contents(side, i))!));
+  const isRight = (rows: readonly number[][]) =>
+    rows[0]!.some((payment) => rows.every((payments) => payments.includes(payment)));
+  const reconciled = matches.filter(({ kind }) => kind !== 'with-differences').map(paymentsOf);
+  const correct = reconciled.filter(isRight);
+  const [ofFirst, ofSecond] = SIDES.map(
+    (side) => new Set(sides[side].own.map(({ id }) => truth.get(id)!.payment)),
   );
   return {
     matchedShare: reconciled.reduce((sum, rows) => sum + rows.length, 0) / truth.size,
     precision: correct.length / reconciled.length,
+    coverage:
+      (correct.length + proposals.map(paymentsOf).filter(isRight).length) /
+      [...ofFirst!].filter((each) => ofSecond!.has(each)).length,
     ambiguousRows: ambiguous.first.length + ambiguous.second.length,
   };
 }

@@ -35,6 +35,8 @@ type RulesHead = Omit<MatchingRules, 'passes'> & { readonly calendar: BusinessCa
 const MAX_PASSES = 32;
 const MAX_TIERS = 16;
 const MAX_PASS_NAME = 64;
+const MAX_PATTERN_REPEATS = 4;
+const DEFAULT_MAX_WITHDRAWALS = 10_000;
 
 const compiled = new WeakMap<SchemaBody, MatchingRules>();
 
@@ -71,8 +73,10 @@ export function canonicalMatching(input: unknown): string {
     const holidays = [...days].sort((a, b) => a - b).map((day) => formatDay(BigInt(day)));
     json.calendar = { weekend: [...new Set(weekend)].sort(), holidays };
   }
+  // The order of a window's fields has a meaning.
+  const windows = new Set<unknown>(json.passes.map(({ window }) => window));
   return JSON.stringify(json, (_, value) =>
-    isPlainObject(value)
+    isPlainObject(value) && !windows.has(value)
       ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
       : value,
   );
@@ -129,10 +133,10 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
   const unsent = new Set([...local, roles.counterparty, roles.id]);
   const shared = [...fields.keys()].filter((index) => !unsent.has(index));
   const layout = { fields, shared };
-  for (const role of ['amount', 'currency', 'account', 'date'] as const)
+  for (const role of ['amount', 'currency', 'account', 'date', 'reference'] as const)
     if (json[role] !== undefined) sharedIndexOf(layout, json[role], role);
   const mirrors = compileMirrors(layout, json.mirror ?? {});
-  for (const role of ['amount', 'currency', 'account', 'date'] as const) {
+  for (const role of ['amount', 'currency', 'account', 'date', 'reference'] as const) {
     const mirror = mirrors[roles[role] ?? -1];
     if (mirror && !(role === 'amount' && mirror.type === 'negate'))
       refuse(
@@ -147,6 +151,13 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
     ...layout,
     unshared: [...unsent].filter((index) => index !== null),
     ...roles,
+    id: [json.id ?? []].flat().map((name) => indexOf(fields, name, 'id')),
+    referenceIn: compileExtraction(fields, json),
+    withdrawals: {
+      maxPerPeriod: DEFAULT_MAX_WITHDRAWALS,
+      maxAgeDays: null,
+      ...json.withdrawals,
+    } as MatchingRules['withdrawals'],
     mirrors,
     payer: json.payer ? compilePayer(layout, mirrors, json.payer) : null,
     calendar: compileCalendar(json),
@@ -161,15 +172,15 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
 function compileRoles(fields: readonly Field[], json: MatchingJson) {
   const taken = new Map<number, string>();
   const find = (
-    role: 'counterparty' | 'amount' | 'currency' | 'account' | 'date' | 'id',
+    role: 'counterparty' | 'amount' | 'currency' | 'account' | 'date' | 'id' | 'reference',
     types: readonly Field['type'][],
   ): number | null => {
     const name = json[role];
-    if (name === undefined) return null;
+    if (typeof name !== 'string') return null;
     const index = indexOf(fields, name, role);
     const { type, optional } = fields[index]!;
     if (!types.includes(type)) refuse(role, `"${name}" has the type ${type}, not ${types.join(' or ')}`);
-    if (optional) refuse(role, `"${name}" cannot be optional`);
+    if (optional && role !== 'id' && role !== 'reference') refuse(role, `"${name}" cannot be optional`);
     if (taken.has(index)) refuse(role, `"${name}" is already the ${taken.get(index)}`);
     taken.set(index, role);
     return index;
@@ -181,7 +192,33 @@ function compileRoles(fields: readonly Field[], json: MatchingJson) {
     account: find('account', ['string', 'enum', 'integer']),
     date: find('date', ['date']),
     id: find('id', ['string', 'integer']),
+    reference: find('reference', ['string']),
   };
+}
+
+function compileExtraction(
+  fields: readonly Field[],
+  { reference, referenceIn }: MatchingJson,
+): MatchingRules['referenceIn'] {
+  if (!referenceIn) return null;
+  if (reference === undefined) refuse('referenceIn', 'needs `matching.reference`');
+  const field = indexOf(fields, referenceIn.field, 'referenceIn.field');
+  if (fields[field]!.type !== 'string') refuse('referenceIn.field', `"${referenceIn.field}" is not a string`);
+  // Outsiders write the text, so the time to test one of its words must be bounded.
+  const { pattern } = referenceIn;
+  if (
+    pattern.includes('(') ||
+    pattern.split('|').some((each) => each.split(/[*+?{]/).length > MAX_PATTERN_REPEATS + 1)
+  )
+    refuse(
+      'referenceIn.pattern',
+      `may have no groups, and at most ${MAX_PATTERN_REPEATS} repetitions between two "|"`,
+    );
+  try {
+    return { field, pattern: new RegExp(`^(?:${pattern})$`, 'iu') };
+  } catch {
+    return refuse('referenceIn.pattern', 'is not a regular expression');
+  }
 }
 
 function compileCalendar(json: MatchingJson): BusinessCalendar | null {
@@ -337,22 +374,24 @@ function compileKeyPass(rules: RulesHead, json: PassJson, name: string, path: st
   const comparisons = compared.map(
     (field) => tolerances.get(field) ?? { field, tiers: [], calendar: null, ifBothFilled: false },
   );
-  return { type: 'key', name, key, comparisons };
+  return { type: 'key', name, propose: json.propose, key, comparisons };
 }
 
 function compileEqualPass(rules: RulesHead, json: PassJson, name: string, path: string): EqualPass {
   const listed = fieldList(rules, json.equal!, `${path}.equal`);
-  const window = json.window ? compileWindow(rules, json.window, `${path}.window`) : null;
-  if (window && listed.includes(window.field))
-    refuse(`${path}.window`, `"${rules.fields[window.field]!.name}" is also in \`equal\``);
+  const window = Object.entries(json.window ?? {}).map(([field, width]) =>
+    compileWindow(rules, field, width, `${path}.window.${field}`),
+  );
+  const varying = window.map(({ field }) => field);
+  if (json.window && window.length === 0) refuse(`${path}.window`, 'is empty');
+  for (const field of varying)
+    if (listed.includes(field))
+      refuse(`${path}.window`, `"${rules.fields[field]!.name}" is also in \`equal\``);
   const group = json.group === undefined ? null : unswapped(rules, json.group, `${path}.group`);
-  if (group !== null && (group === rules.amount || group === window?.field))
+  if (group !== null && [rules.amount, ...varying].includes(group))
     refuse(`${path}.group`, `"${json.group}" is the amount or the window's field`);
-  // A group counts with its highest value, which the other party would see as the lowest.
-  if (group !== null && window && window.field !== rules.amount && rules.mirrors[window.field])
-    refuse(`${path}.window`, 'of a pass with `group` cannot be on a negated field other than the amount');
   const equal = [...new Set([...listed, ...alwaysCompared(rules)])].filter((index) => index !== rules.amount);
-  return { type: 'equal', name, equal, window, group };
+  return { type: 'equal', name, propose: json.propose, equal, window, group };
 }
 
 function unswapped(rules: RulesHead, name: string, path: string): number {
@@ -362,11 +401,7 @@ function unswapped(rules: RulesHead, name: string, path: string): number {
   return index;
 }
 
-function compileWindow(rules: RulesHead, json: Record<string, unknown>, path: string): Comparison {
-  const entries = Object.entries(json);
-  if (entries.length !== 1) refuse(path, 'must name exactly one field');
-  const [name, width] = entries[0]!;
-  const place = `${path}.${name}`;
+function compileWindow(rules: RulesHead, name: string, width: unknown, place: string): Comparison {
   const index = unswapped(rules, name, place);
   const { type } = rules.fields[index]!;
   const unit = type === 'date' ? 'days' : type === 'timestamp' ? 'seconds' : 'absolute';

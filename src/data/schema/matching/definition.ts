@@ -47,10 +47,15 @@ export interface PassDefinition {
   readonly ignore?: readonly string[];
   /** Matches rows that are equal in these fields and in amount, currency and account, and compares no others. */
   readonly equal?: readonly string[];
-  /** With `equal`: one field that may differ, nearest first. A number means days, or seconds for a timestamp. */
+  /**
+   * With `equal`: the fields that may differ. The nearest rows match first, by the first field and then by the next. A
+   * number means days, or seconds for a timestamp.
+   */
   readonly window?: Readonly<Record<string, number | ToleranceDefinition>>;
   /** With `equal`: a field whose value joins a party's rows into a group, which counts with its total amount. */
   readonly group?: string;
+  /** Leaves the pass's matches for a person to confirm: all of them, or those whose rows had another candidate. */
+  readonly propose?: 'always' | 'unless-unique';
 }
 
 /**
@@ -70,8 +75,17 @@ export interface MatchingDefinition {
   readonly account?: string;
   /** The value date, by which open items age. */
   readonly date?: string;
-  /** The party's own identifier of a row. It is local. Without it, a row is identified by its contents. */
-  readonly id?: string;
+  /**
+   * The party's own identifier of a row. A single field is local. The fields of a list stay shared, unless `local` names
+   * them. Without an id, a corrected row counts as a cancelled one and a new one.
+   */
+  readonly id?: string | readonly string[];
+  /** The payment's reference. Rows whose references differ are at most proposed, and a reversal offsets its booking. */
+  readonly reference?: string;
+  /** A free text that fills an empty reference, if exactly one of its words fits a regular expression in any case. */
+  readonly referenceIn?: { readonly field: string; readonly pattern: string };
+  /** The most matches that a party may withdraw in a period (10,000), and the age from which both must (none). */
+  readonly withdrawals?: { readonly maxPerPeriod?: number; readonly maxAgeDays?: number };
   /** The fields that never leave the bank. */
   readonly local?: readonly string[];
   /** How the other party books a field, if not with the same value. Mirroring twice must give the row back. */
@@ -146,6 +160,7 @@ export const passShape = v.strictObject({
   equal: v.optional(names),
   window: v.optional(plainObject),
   group: v.optional(v.string()),
+  propose: v.optional(v.picklist(['always', 'unless-unique'])),
 });
 
 /** @internal */
@@ -155,7 +170,20 @@ export const matchingShape = v.strictObject({
   currency: v.optional(v.string()),
   account: v.optional(v.string()),
   date: v.optional(v.string()),
-  id: v.optional(v.string()),
+  id: v.optional(
+    v.custom<string | string[]>(
+      (id) => [id].flat().every((name) => typeof name === 'string'),
+      'is neither a field nor a list of fields',
+    ),
+  ),
+  reference: v.optional(v.string()),
+  referenceIn: v.optional(v.strictObject({ field: v.string(), pattern: v.string() })),
+  withdrawals: v.optional(
+    v.strictObject({
+      maxPerPeriod: v.optional(wholeNumber(1, 100_000)),
+      maxAgeDays: v.optional(wholeNumber(0, 3660)),
+    }),
+  ),
   local: v.optional(names),
   mirror: v.optional(plainObject),
   payer: v.optional(v.strictObject({ field: v.string(), value: v.string() })),

@@ -5,6 +5,7 @@ import { schemaError } from '../schema.js';
 const CODE = { type: 'string', normalise: ['trim', 'upper'] } as const;
 const CURRENCY = { ...CODE, maxLength: 3 } as const;
 const OPTIONAL_CODE = { ...CODE, optional: true } as const;
+const ID = { type: 'string', optional: true } as const;
 const DATE = { type: 'date' } as const;
 
 /** The time by which one party may book a payment later than the other. */
@@ -14,6 +15,7 @@ const LATE = { value_date: { businessDays: 5 } } as const;
 export const NOSTRO_RULES = {
   asOf: 'value_date',
   fields: {
+    id: ID,
     account: { type: 'string' },
     currency: CURRENCY,
     value_date: DATE,
@@ -27,15 +29,34 @@ export const NOSTRO_RULES = {
     currency: 'currency',
     account: 'account',
     date: 'value_date',
+    id: 'id',
     local: ['information'],
+    reference: 'owner_reference',
+    // A number such as INV-1001, or a creditor reference of ISO 11649.
+    referenceIn: { field: 'information', pattern: '[A-Z]{2,5}-[0-9]{3,12}|RF[0-9]{2}[A-Z0-9]{1,21}' },
+    maxToleratedTotal: '10',
+    withdrawals: { maxAgeDays: 90 },
     mirror: { amount: 'negate' },
     calendar: { names: ['TARGET'] },
     // The passes go from the strongest evidence to the weakest, since each takes rows away from the next.
     passes: [
-      { name: 'reference', equal: ['owner_reference'], window: LATE },
+      { name: 'reference', equal: ['owner_reference'], window: { amount: { absolute: '0.01' }, ...LATE } },
       { name: 'split payment', equal: ['owner_reference'], group: 'owner_reference', window: LATE },
+      {
+        name: 'fee or delay',
+        equal: ['owner_reference'],
+        window: { amount: { absolute: '25' }, value_date: 31 },
+        propose: 'always',
+      },
       { name: 'reference only', key: ['owner_reference'], tolerance: LATE, ignore: ['batch'] },
-      { name: 'amount and date', equal: [], group: 'batch', window: { value_date: { businessDays: 1 } } },
+      {
+        name: 'amount and date',
+        equal: [],
+        group: 'batch',
+        window: { value_date: { businessDays: 2 } },
+        propose: 'unless-unique',
+      },
+      { name: 'amount alone', equal: [], group: 'batch', window: LATE, propose: 'always' },
     ],
   },
 } as const;
@@ -76,10 +97,11 @@ const SECURITIES_RULES = {
   },
 } as const;
 
-/** Pairing by UTI, as trade repositories do under Delegated Regulation (EU) 2022/1858, with a few of its fields. */
+/** Pairing by UTI, as trade repositories do under Delegated Regulation (EU) 2022/1858, with example tolerances. */
 const DERIVATIVES_RULES = {
   fields: {
     counterparty: { type: 'string' },
+    id: ID,
     uti: { ...CODE, maxLength: 52 },
     upi: { ...OPTIONAL_CODE, maxLength: 12 },
     contract_type: {
@@ -96,6 +118,8 @@ const DERIVATIVES_RULES = {
   },
   matching: {
     counterparty: 'counterparty',
+    id: ['id', 'counterparty', 'uti'],
+    local: ['id'],
     amount: 'notional',
     currency: 'currency',
     date: 'effective_date',

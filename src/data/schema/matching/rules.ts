@@ -8,6 +8,7 @@ import type { Field } from '../field.js';
 import { abs } from '../integer.js';
 import type { Value } from '../value.js';
 import type { BusinessCalendar } from './calendars.js';
+import type { PassDefinition } from './definition.js';
 
 /** The number of decimal places of a relative bound. */
 export const RELATIVE_SCALE = 12;
@@ -45,19 +46,21 @@ export interface Comparison {
 export interface KeyPass {
   readonly type: 'key';
   readonly name: string;
+  readonly propose: PassDefinition['propose'];
   readonly key: readonly number[];
   /** One comparison for each shared field that is neither in the key nor ignored. */
   readonly comparisons: readonly Comparison[];
 }
 
-/** A pass without a key. A row with a null in one of `equal` or in the window's field takes no part. */
+/** A pass without a key. A row with a null in one of `equal` or in a field of the window takes no part. */
 export interface EqualPass {
   readonly type: 'equal';
   readonly name: string;
+  readonly propose: PassDefinition['propose'];
   /** The fields that must be equal, with currency and account, but without the amount. */
   readonly equal: readonly number[];
-  /** The one field that may differ. The amounts must be equal, unless this is the amount. */
-  readonly window: Comparison | null;
+  /** The fields that may differ, in the order in which distances compare. Unless the amount is one, it must be equal. */
+  readonly window: readonly Comparison[];
   /** The field whose value joins a party's rows into a group. */
   readonly group: number | null;
 }
@@ -78,7 +81,11 @@ export interface MatchingRules {
   readonly currency: number | null;
   readonly account: number | null;
   readonly date: number | null;
-  readonly id: number | null;
+  /** The fields of the id. There may be none. */
+  readonly id: readonly number[];
+  readonly reference: number | null;
+  readonly referenceIn: { readonly field: number; readonly pattern: RegExp } | null;
+  readonly withdrawals: { readonly maxPerPeriod: number; readonly maxAgeDays: number | null };
   /** The mirror of each field, or null if both parties book the same value. */
   readonly mirrors: readonly (Mirror | null)[];
   readonly payer: { readonly field: number; readonly value: Value } | null;
@@ -101,6 +108,15 @@ export function mirrorRow({ mirrors }: MatchingRules, row: readonly Value[]): Va
 /** Returns the place of a value on the scale on which a comparison measures distances. It never falls as the value rises. */
 export const positionOf = ({ calendar }: Comparison, value: bigint): bigint =>
   calendar ? BigInt(calendar.businessDayNumber(Number(value))) : value;
+
+/** Returns a distance from a position, which may be off by one, beyond which a comparison tolerates nothing. */
+export const reachOf = ({ tiers }: Comparison, position: bigint): bigint =>
+  tiers
+    .flatMap(({ absolute, relative }) => [
+      absolute,
+      (relative * (abs(position) + 1n)) / (RELATIVE_UNIT - relative),
+    ])
+    .reduce((a, b) => (a > b ? a : b), 0n);
 
 /** Returns whether two values pass a comparison. Exchanging them, or negating both, does not change the answer. */
 export function isTolerated(comparison: Comparison, a: Value, b: Value): boolean {

@@ -1,7 +1,7 @@
 /** The bookkeeping that all passes share: which rows are still open, and which of them are interchangeable. */
 
+import type { Pass } from '../../../data/schema/matching/rules.js';
 import type { Side } from '../rows.js';
-
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, IndexedMatch, SharedRow } from '../types.js';
 
@@ -45,29 +45,64 @@ export function tie(candidates: readonly Candidate[]): void {
   }
 }
 
-/** Records the matches of one pass. */
+/** Two candidates of opposite sides that a pass accepts. With only one end, it is where that one becomes ambiguous. */
+export interface Link {
+  readonly ends: readonly Candidate[];
+  /** The distances in several fields, of which the earlier decide. */
+  readonly distances: readonly bigint[];
+  /** Whether neither end has another candidate, or they share a reference. */
+  readonly isSafe: boolean;
+}
+
+function byDistance(a: Link, b: Link): number {
+  for (let i = 0; i < a.distances.length || i < b.distances.length; i++)
+    if (a.distances[i] !== b.distances[i]) return (a.distances[i] ?? -1n) < (b.distances[i] ?? -1n) ? -1 : 1;
+  return 0;
+}
+
+/** Records the matches of one pass, and those that it only proposes. */
 export class Pairing {
   constructor(
     /** The index of the pass in the rules. */
     private readonly pass: number,
-    private readonly matches: IndexedMatch[],
+    private readonly propose: Pass['propose'],
+    private readonly found: Readonly<Record<'matches' | 'proposed', IndexedMatch[]>>,
+    /** The candidates that have another partner among the equal rows. */
+    private readonly rivals?: ReadonlySet<Candidate>,
   ) {}
 
   /** Pairs the rows of two candidates of opposite sides, until one of them has none left. */
-  pair(a: Candidate, b: Candidate, differences = NO_DIFFERENCES): void {
-    const first = a.side === 'first' ? a : b;
-    const second = a.side === 'first' ? b : a;
-    const reconciled = a.members || b.members ? 'grouped' : 'within-tolerance';
+  pair(ends: readonly Candidate[], isSafe: boolean, differences = NO_DIFFERENCES): void {
+    const first = ends.find(({ side }) => side === 'first')!;
+    const second = ends.find(({ side }) => side === 'second')!;
+    const reconciled = first.members || second.members ? 'grouped' : 'within-tolerance';
     const kind = differences.length > 0 ? 'with-differences' : reconciled;
+    const isUnique = isSafe && !ends.some((each) => this.rivals?.has(each));
+    const isProposed = this.propose === 'always' || (this.propose === 'unless-unique' && !isUnique);
+    const list = this.found[isProposed && differences.length === 0 ? 'proposed' : 'matches'];
     while (isOpen(first) && isOpen(second))
-      this.matches.push({ kind, pass: this.pass, differences, first: take(first), second: take(second) });
+      list.push({ kind, pass: this.pass, differences, first: take(first), second: take(second) });
   }
 
-  /** Pairs candidates of both sides if each side has only one. Otherwise they tie. */
-  pairOrTie(candidates: readonly Candidate[]): void {
-    if (candidates.length === 2) this.pair(candidates[0]!, candidates[1]!);
-    else tie(candidates);
+  /** Pairs along links, nearest first. Links of equal distance are decided together, and tie if they share an end. */
+  pairNearest(links: Link[]): void {
+    links.sort(byDistance);
+    for (let start = 0, end = 0; start < links.length; start = end) {
+      while (end < links.length && byDistance(links[start]!, links[end]!) === 0) end++;
+      const nearest = links.slice(start, end).filter(({ ends }) => ends.every(isOpen));
+      const isAlone = aloneAmong(nearest);
+      for (const link of nearest)
+        if (link.ends.length === 2 && isAlone(link)) this.pair(link.ends, link.isSafe);
+        else tie(link.ends);
+    }
   }
+}
+
+/** Returns a test of whether a link shares no end with another. */
+export function aloneAmong(links: readonly Pick<Link, 'ends'>[]): (link: Pick<Link, 'ends'>) => boolean {
+  const counts = new Map<Candidate, number>();
+  for (const { ends } of links) for (const each of ends) counts.set(each, (counts.get(each) ?? 0) + 1);
+  return ({ ends }) => ends.every((each) => counts.get(each) === 1);
 }
 
 /**

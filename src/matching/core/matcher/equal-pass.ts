@@ -1,6 +1,5 @@
 /** A pass without a key: rows or groups that are equal in some fields are matched, nearest first. */
 
-import { EventQueue } from '../../../consortium/machine/event-queue.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import {
   type Comparison,
@@ -8,16 +7,25 @@ import {
   isTolerated,
   type MatchingRules,
   positionOf,
+  reachOf,
 } from '../../../data/schema/matching/rules.js';
+import type { Value } from '../../../data/schema/value.js';
+import type { SharedRow } from '../types.js';
 import {
   bucketsBy,
   bySide,
   type Candidate,
   filledIn,
   hasBothSides,
-  isOpen,
+  type Link,
   type Pairing,
 } from './candidates.js';
+
+/**
+ * The number of the other party's candidates, nearest in the window's first field, with which one is compared. If it is
+ * still open after those, and the window holds more, it is ambiguous. This bounds the work for any rows.
+ */
+const MAX_NEIGHBOURS = 32;
 
 /** Runs a pass without a key. */
 export function runEqualPass(
@@ -27,16 +35,12 @@ export function runEqualPass(
   pairing: Pairing,
 ): void {
   const { equal, window, group } = pass;
-  const eligible = filledIn(open, window ? [...equal, window.field] : equal);
+  const varying = window.map(({ field }) => field);
+  const eligible = filledIn(open, [...equal, ...varying]);
   const candidates = group === null ? eligible : joinGroups(rules, pass, group, eligible);
-  const fields = window?.field === rules.amount ? equal : [...equal, rules.amount];
-  for (const bucket of bucketsBy(candidates, fields, 2)) {
-    if (!hasBothSides(bucket)) continue;
-    if (!window) pairing.pairOrTie(bucket);
-    else if (bucket.length > 2) matchNearest(window, bucket, pairing);
-    else if (isTolerated(window, bucket[0]!.values[window.field]!, bucket[1]!.values[window.field]!))
-      pairing.pairOrTie(bucket);
-  }
+  const fields = varying.includes(rules.amount) ? equal : [...equal, rules.amount];
+  for (const bucket of bucketsBy(candidates, fields, 2))
+    if (hasBothSides(bucket)) pairing.pairNearest(linksIn(rules, pass, bucket));
 }
 
 /** Joins each party's rows that share the value of `group` and of the pass's equal fields. A row without one stays alone. */
@@ -52,112 +56,139 @@ function joinGroups(
     for (const members of bucketsBy(own, [group, ...pass.equal])) {
       const head = members[0]!;
       const isOneRow = members.length === 1 && head.indexes.length - head.taken === 1;
-      joined.push(isOneRow ? head : groupOf(rules, pass, members));
+      const candidate = isOneRow ? head : groupOf(rules, members);
+      // Rows that cancel at one party say nothing about rows that cancel at the other.
+      if (isOneRow || candidate.values[rules.amount] !== 0n) joined.push(candidate);
     }
   return joined;
 }
 
-/** Returns a group, which has the total amount of its rows and their highest value in the window's field. */
-function groupOf({ amount }: MatchingRules, { window }: EqualPass, members: readonly Candidate[]): Candidate {
-  const values = [...members[0]!.values];
-  const indexes: number[] = [];
+/** Returns a group, which has the total amount of its rows. */
+function groupOf({ amount }: MatchingRules, members: readonly Candidate[]): Candidate {
+  const indexes = members.flatMap((member) => member.indexes.slice(member.taken));
   let total = 0n;
-  for (const member of members) {
-    for (const index of member.indexes.slice(member.taken)) {
-      indexes.push(index);
-      total += member.values[amount] as bigint;
+  for (const each of members)
+    total += BigInt(each.indexes.length - each.taken) * (each.values[amount] as bigint);
+  const { side, values } = members[0]!;
+  return { side, values: values.with(amount, total), indexes, members, taken: 0, ambiguous: 0 };
+}
+
+/** A candidate, with all that the search for its partners needs. */
+interface Point extends Pick<Candidate, 'side'> {
+  readonly candidate: Candidate;
+  /** The lowest and the highest values of its rows in the window's fields. A group's amount is its total. */
+  readonly low: SharedRow;
+  readonly high: SharedRow;
+  /** Twice the middle of those in the window's first field. All distances here are doubled, and so stay whole. */
+  readonly place: bigint;
+  /** Its rows' references, and with those the name of their batch, which may be the other party's reference. */
+  readonly references: ReadonlySet<Value>;
+  /** The distance from which it has not been compared with all that the window holds, if there is one. */
+  horizon: bigint | null;
+  /** The number of candidates within its window. */
+  partners: number;
+}
+
+function pointOf(
+  { amount, reference }: MatchingRules,
+  { window, group }: EqualPass,
+  candidate: Candidate,
+): Point {
+  const { side, values, members } = candidate;
+  const low = [...values];
+  const high = members ? [...values] : low;
+  const references = new Set<Value>();
+  for (const { values: row } of members ?? [candidate]) {
+    if (reference !== null) references.add(row[reference]!);
+    for (const { field } of window) {
+      if (field !== amount && row[field]! < low[field]!) low[field] = row[field]!;
+      if (field !== amount && row[field]! > high[field]!) high[field] = row[field]!;
     }
-    if (window && member.values[window.field]! > values[window.field]!)
-      values[window.field] = member.values[window.field]!;
   }
-  values[amount] = total;
-  return { side: members[0]!.side, values, indexes, members, taken: 0, ambiguous: 0 };
+  references.delete(null);
+  if (references.size > 0 && group !== null && values[group] !== null) references.add(values[group]!);
+  const place = window[0] ? positionIn(window[0], low) + positionIn(window[0], high) : 0n;
+  return { side, candidate, low, high, place, references, horizon: null, partners: 0 };
 }
 
-/** The open candidates at one position of the window's scale, in a list of all such places. */
-interface Place {
-  readonly position: bigint;
-  candidates: Candidate[];
-  below: Place | null;
-  above: Place | null;
-}
+const positionIn = (comparison: Comparison, row: SharedRow): bigint =>
+  positionOf(comparison, row[comparison.field] as bigint);
 
-/** Two neighbouring places that belong to different parties, and are within the window of each other. */
-interface Gap {
-  readonly low: Place;
-  readonly high: Place;
-}
-
-/**
- * Matches the candidates of one bucket in order of rising distance. The nearest two open candidates of different
- * parties are always neighbours in sorted order, so a heap of the gaps between neighbours finds them in
- * O(n log n), however wide the window is. All gaps of one distance are decided together, so that the result does
- * not depend on the direction of the scale.
- *
- * A row never reaches past an open one. That loses a match only at the border of two tiers, where a farther value
- * can be tolerated although a nearer one is not.
- */
-function matchNearest(window: Comparison, bucket: readonly Candidate[], pairing: Pairing): void {
-  const valueAt = ({ candidates }: Place): bigint => candidates[0]!.values[window.field] as bigint;
-  const gaps = new EventQueue<Gap, bigint>();
-  const link = (low: Place | null, high: Place | null): void => {
-    if (low) low.above = high;
-    if (high) high.below = low;
-    if (!low || !high || low.candidates[0]!.side === high.candidates[0]!.side) return;
-    if (isTolerated(window, valueAt(low), valueAt(high)))
-      gaps.add(high.position - low.position, { low, high });
-  };
-
-  // After the matches at distance zero, each place belongs to one party.
-  let previous: Place | null = null;
-  for (const place of placesOf(window, bucket)) {
-    if (hasBothSides(place.candidates)) pairing.pairOrTie(place.candidates);
-    place.candidates = place.candidates.filter(isOpen);
-    if (place.candidates.length === 0) continue;
-    link(previous, place);
-    previous = place;
-  }
-
-  while (gaps.size > 0)
-    for (const chain of takeNearest(gaps)) {
-      const candidates = chain.flatMap((place) => place.candidates);
-      pairing.pairOrTie(candidates);
-      // Only a surplus of equal rows can be left. It goes on to look for a partner at a greater distance.
-      const lowest = chain[0]!;
-      const highest = chain.at(-1)!;
-      link(isOccupied(lowest) ? lowest : lowest.below, isOccupied(highest) ? highest : highest.above);
+/** Visits each point with its nearest neighbours, and sets its horizon. Both lists are sorted by place. */
+function visitNeighbours(
+  along: Comparison | undefined,
+  points: readonly Point[],
+  others: readonly Point[],
+  visit?: (a: Point, b: Point) => void,
+): void {
+  let start = 0;
+  for (const point of points) {
+    while (start < others.length && others[start]!.place < point.place) start++;
+    const reach = along ? 2n * reachOf(along, point.place / 2n) : 0n;
+    for (let below = start - 1, above = start; point.horizon === null; ) {
+      const down = below >= 0 ? point.place - others[below]!.place : reach + 1n;
+      const up = above < others.length ? others[above]!.place - point.place : reach + 1n;
+      const distance = down < up ? down : up;
+      if (distance > reach) break;
+      const other = others[down < up ? below-- : above++]!;
+      if (above - below - 1 > MAX_NEIGHBOURS) point.horizon = distance;
+      else visit?.(point, other);
     }
-}
-
-/** Removes all gaps of the least distance, and joins those that share a place into chains of places. */
-function takeNearest(gaps: EventQueue<Gap, bigint>): Place[][] {
-  const nearest: Gap[] = [];
-  const distance = gaps.nextAt;
-  while (gaps.nextAt === distance) nearest.push(gaps.take()!);
-  nearest.sort((a, b) => compareValues(a.low.position, b.low.position));
-  const chains: Place[][] = [];
-  for (const { low, high } of nearest.filter(isCurrent)) {
-    const chain = chains.at(-1);
-    if (chain?.at(-1) === low) chain.push(high);
-    else chains.push([low, high]);
   }
-  return chains;
 }
 
-const isOccupied = ({ candidates }: Place): boolean => isOpen(candidates[0]!);
-
-/** Places are only ever removed, so two neighbours stay neighbours until one of them is used up. */
-const isCurrent = ({ low, high }: Gap): boolean => isOccupied(low) && isOccupied(high);
-
-/** Returns the places of a bucket, ascending and not yet linked. */
-function placesOf(window: Comparison, bucket: readonly Candidate[]): Place[] {
-  const { field } = window;
-  const places: Place[] = [];
-  for (const candidate of bucket.toSorted((a, b) => compareValues(a.values[field]!, b.values[field]!))) {
-    const position = positionOf(window, candidate.values[field] as bigint);
-    const last = places.at(-1);
-    if (last?.position === position) last.candidates.push(candidate);
-    else places.push({ position, candidates: [candidate], below: null, above: null });
+/** Returns the distances of the farthest rows in each field of the window, or null if one is beyond it. */
+function distancesOf(window: readonly Comparison[], a: Point, b: Point): bigint[] | null {
+  const distances: bigint[] = [];
+  for (const each of window) {
+    const { field } = each;
+    if (
+      !isTolerated(each, a.low[field]!, b.high[field]!) ||
+      !isTolerated(each, a.high[field]!, b.low[field]!)
+    )
+      return null;
+    const up = positionIn(each, b.high) - positionIn(each, a.low);
+    const down = positionIn(each, a.high) - positionIn(each, b.low);
+    distances.push(2n * (up > down ? up : down));
   }
-  return places;
+  return distances;
 }
+
+/** Returns whether two candidates share a reference, or null if one of them has none. */
+function shareReference({ references: a }: Point, { references: b }: Point): boolean | null {
+  const [fewer, more] = a.size < b.size ? [a, b] : [b, a];
+  return fewer.size === 0 ? null : [...fewer].some((each) => more.has(each));
+}
+
+function linksIn(rules: MatchingRules, pass: EqualPass, bucket: readonly Candidate[]): Link[] {
+  const { window, propose } = pass;
+  const points = bucket
+    .map((each) => pointOf(rules, pass, each))
+    .sort((a, b) => compareValues(a.place, b.place));
+  const { first, second } = bySide(points);
+  const found: { a: Point; b: Point; distances: bigint[] }[] = [];
+  // Both horizons must be known, or the links would depend on the side from which they are sought.
+  visitNeighbours(window[0], second, first);
+  visitNeighbours(window[0], first, second, (a, b) => {
+    const distances = distancesOf(window, a, b);
+    if (distances && isInSight(b, distances)) found.push({ a, b, distances });
+  });
+  const seen = found.filter(({ a, distances }) => isInSight(a, distances));
+  for (const { a, b } of seen) for (const each of [a, b]) each.partners++;
+  const crowded = points.filter(({ horizon }) => horizon !== null);
+  const links: Link[] = crowded.map(({ candidate, horizon }) => ({
+    ends: [candidate],
+    distances: [horizon!],
+    isSafe: false,
+  }));
+  for (const { a, b, distances } of seen) {
+    const isShared = shareReference(a, b);
+    if (isShared === false && propose !== 'always') continue;
+    const isUnique = a.partners === 1 && b.partners === 1 && crowded.length === 0;
+    links.push({ ends: [a.candidate, b.candidate], distances, isSafe: isUnique || isShared === true });
+  }
+  return links;
+}
+
+const isInSight = ({ horizon }: Point, [distance = 0n]: readonly bigint[]): boolean =>
+  horizon === null || distance < horizon;

@@ -1,14 +1,23 @@
 /** A pass with a key: rows with equal keys are paired, and then compared field by field. */
 
-import { isTolerated, type KeyPass } from '../../../data/schema/matching/rules.js';
+import { abs } from '../../../data/schema/integer.js';
+import {
+  type Comparison,
+  isTolerated,
+  type KeyPass,
+  type MatchingRules,
+  positionOf,
+} from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
 import {
+  aloneAmong,
   bucketsBy,
   bySide,
   type Candidate,
   filledIn,
   hasBothSides,
   isOpen,
+  type Link,
   type Pairing,
   tie,
 } from './candidates.js';
@@ -20,16 +29,21 @@ import {
 const MAX_ROWS_PER_KEY = 16;
 
 /**
- * Runs a pass with a key. Under each key, rows that are within tolerance of each other and of nothing else are
- * reconciled. What remains is paired with differences if each party has one candidate, and is otherwise ambiguous.
+ * Runs a pass with a key. Under each key, rows that are within tolerance of each other are reconciled, nearest
+ * first. What remains is paired with differences if each party has one candidate, and is otherwise ambiguous.
  */
-export function runKeyPass(pass: KeyPass, open: readonly Candidate[], pairing: Pairing): void {
+export function runKeyPass(
+  rules: MatchingRules,
+  pass: KeyPass,
+  open: readonly Candidate[],
+  pairing: Pairing,
+): void {
   for (const bucket of bucketsBy(filledIn(open, pass.key), pass.key, 2)) {
-    if (bucket.length > 2) reconcileTolerated(pass, bucket, pairing);
+    if (bucket.length > 2) pairing.pairNearest(linksIn(rules, pass, bucket));
     const rest = bucket.filter(isOpen);
     if (!hasBothSides(rest)) continue;
     if (rest.length > 2) tie(rest);
-    else pairing.pair(rest[0]!, rest[1]!, differencesOf(pass, rest[0]!, rest[1]!));
+    else pairing.pair(rest, bucket.length === 2, differencesOf(pass, rest[0]!, rest[1]!));
   }
 }
 
@@ -38,20 +52,25 @@ const differencesOf = ({ comparisons }: KeyPass, a: Candidate, b: Candidate): nu
     .filter((each) => !isTolerated(each, a.values[each.field] as Value, b.values[each.field] as Value))
     .map(({ field }) => field);
 
-function reconcileTolerated(pass: KeyPass, bucket: readonly Candidate[], pairing: Pairing): void {
+function linksIn({ amount, mirrors }: MatchingRules, pass: KeyPass, bucket: readonly Candidate[]): Link[] {
   const { first, second } = bySide(bucket);
-  if (Math.min(first.length, second.length) > MAX_ROWS_PER_KEY) return;
-  const partners = new Map(bucket.map((candidate) => [candidate, [] as Candidate[]]));
-  for (const a of first)
-    for (const b of second) {
-      if (differencesOf(pass, a, b).length > 0) continue;
-      partners.get(a)!.push(b);
-      partners.get(b)!.push(a);
-    }
-  for (const [candidate, tolerated] of partners) {
-    if (tolerated.length === 0) continue;
-    const partner = tolerated[0]!;
-    if (tolerated.length === 1 && partners.get(partner)!.length === 1) pairing.pair(candidate, partner);
-    else tie([candidate]);
-  }
+  if (Math.min(first.length, second.length) > MAX_ROWS_PER_KEY) return [];
+  // The amount decides first, as in T2S. Swapped fields have no order on which the parties agree.
+  const measured = pass.comparisons
+    .filter(({ tiers, field }) => tiers.length > 0 && mirrors[field]?.type !== 'swap')
+    .sort((a, b) => Number(b.field === amount) - Number(a.field === amount));
+  const distanceIn = (comparison: Comparison, ends: readonly Candidate[]): bigint => {
+    const [a, b] = ends.map(({ values }) => values[comparison.field]);
+    if (typeof a !== 'bigint' || typeof b !== 'bigint') return 0n;
+    return abs(positionOf(comparison, a) - positionOf(comparison, b));
+  };
+  const found = first.flatMap((a) =>
+    second.filter((b) => differencesOf(pass, a, b).length === 0).map((b) => ({ ends: [a, b] })),
+  );
+  const isAlone = aloneAmong(found);
+  return found.map(({ ends }) => ({
+    ends,
+    distances: measured.map((each) => distanceIn(each, ends)),
+    isSafe: isAlone({ ends }),
+  }));
 }

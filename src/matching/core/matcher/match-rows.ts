@@ -11,42 +11,182 @@ import { compareValues } from '../../../data/resolve/field-claims.js';
 import { abs } from '../../../data/schema/integer.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
-import { compareRows, SIDES, type Side } from '../rows.js';
+import { compareRows, rowText, SIDES, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
-import type { BothSides, IndexedMatch, ManualAction, PairMatches, SharedRow } from '../types.js';
-import { bucketsBy, type Candidate, hasBothSides, isOpen, NO_DIFFERENCES, Pairing } from './candidates.js';
+import type {
+  BothSides,
+  IndexedMatch,
+  IndexedProposal,
+  ManualMatch,
+  PairMatches,
+  SharedRow,
+} from '../types.js';
+import {
+  bucketsBy,
+  type Candidate,
+  filledIn,
+  hasBothSides,
+  isOpen,
+  NO_DIFFERENCES,
+  Pairing,
+} from './candidates.js';
 import { runEqualPass } from './equal-pass.js';
 import { runKeyPass } from './key-pass.js';
+import { suggestMatches } from './suggest.js';
 
 type PairRows = BothSides<readonly SharedRow[]>;
+type Indexes = BothSides<readonly number[]>;
+type GradedRows = PairRows & Pick<IndexedMatch, 'kind' | 'pass'>;
+
+interface History {
+  readonly handOnly: Indexes;
+  readonly withdrawn: readonly GradedRows[];
+}
 
 /**
  * Matches the rows of a pair. Both lists must be in the first bank's orientation. Of rows that are equal in all
  * shared fields, the earlier ones are matched first. Otherwise the order of the lists changes only the indexes.
  *
  * Manual matches come first, in the given order. One takes effect if it has rows on both sides, all of them are
- * still open, and they have one currency and account; `takesEffect` lists those. Reversals do not concern the matcher.
+ * still open, and they have one currency and account; `takesEffect` lists those.
+ *
+ * @param history `handOnly` has the rows whose match a person has undone, which only a manual match may take. A match
+ * that is worse than the one of `withdrawn` which had one of its rows is only proposed.
  */
 export function matchRows(
   rules: MatchingRules,
   rows: PairRows,
-  manual: readonly ManualAction[] = [],
-): PairMatches & { readonly takesEffect: readonly ManualAction[] } {
+  manual: readonly ManualMatch[] = [],
+  history: History = { handOnly: { first: [], second: [] }, withdrawn: [] },
+): PairMatches & { readonly takesEffect: readonly ManualMatch[] } {
   const matches: IndexedMatch[] = [];
   const takesEffect = manual.length === 0 ? [] : matchManually(rules, rows, manual, matches);
-  const candidates = matchEqualRows(rules, rows, matches);
+  const held = mapSides((side) => {
+    const matched = new Set(matches.flatMap((each) => each[side]));
+    return history.handOnly[side].filter((index) => !matched.has(index));
+  });
+  const candidates = matchEqualRows(rules, rows, matches, held);
+  const found = { matches: [] as IndexedMatch[], proposed: [] as IndexedMatch[] };
   let open = candidates;
   for (const [number, pass] of rules.passes.entries()) {
-    if (!hasBothSides(open)) break;
-    const pairing = new Pairing(number, matches);
-    if (pass.type === 'key') runKeyPass(pass, open, pairing);
+    const rivals = pass.propose === 'unless-unique' ? takeRivalled(rules, rows, open, matches) : null;
+    for (const each of rivals?.matches ?? []) found.proposed.push({ ...each, pass: number });
+    if (!hasBothSides(open)) continue;
+    const pairing = new Pairing(number, pass.propose, found, rivals?.candidates);
+    if (pass.type === 'key') runKeyPass(rules, pass, open, pairing);
     else runEqualPass(rules, pass, open, pairing);
     open = open.filter(isOpen);
   }
+  const proposed = found.proposed.map((each) => proposalOf(rules, rows, each, 'pass'));
+  const isWorse = worseThan(rules, rows, history.withdrawn);
+  for (const each of found.matches)
+    if (isWorse(each)) proposed.push(proposalOf(rules, rows, each, 'worse'));
+    else matches.push(each);
   enforceCap(rules, rows, matches);
+
   const ambiguous = lastRows(candidates, (each) => each.ambiguous);
-  const unpaired = lastRows(open, ({ indexes, taken }) => indexes.length - taken);
-  return { matches, ambiguous, unpaired, takesEffect };
+  const left = lastRows(open, ({ indexes, taken }) => indexes.length - taken);
+  const { suggestions, isComplete } = suggestMatches(rules, rows, { ambiguous, unpaired: left });
+  return {
+    matches,
+    ambiguous,
+    unpaired: mapSides((side) => [left, held, ...proposed].flatMap((each) => each[side])),
+    proposals: proposed.concat(suggestions.map((each) => proposalOf(rules, rows, each, each.reason))),
+    hasAllProposals: isComplete,
+    takesEffect,
+  };
+}
+
+/**
+ * Equal rows without a reference have only amount and date in common. This takes their match out of `matches` if an open
+ * row with a reference has the same, and returns those matches and those rivals.
+ */
+function takeRivalled(
+  rules: MatchingRules,
+  rows: PairRows,
+  open: readonly Candidate[],
+  matches: IndexedMatch[],
+) {
+  const { reference, account, currency, amount, date } = rules;
+  const taken = { matches: new Set<IndexedMatch>(), candidates: new Set<Candidate>() };
+  if (reference === null) return taken;
+  const bare = matches
+    .filter(({ kind, first }) => kind === 'exact' && rows.first[first[0]!]![reference] === null)
+    .map((match) => ({ match, values: rows.first[match.first[0]!]! }));
+  const fields = [amount, date, account, currency].filter((field) => field !== null);
+  for (const bucket of bucketsBy([...bare, ...filledIn(open, [reference])], fields, 2)) {
+    if (!('match' in bucket[0]!) || 'match' in bucket.at(-1)!) continue;
+    for (const each of bucket)
+      if ('match' in each) taken.matches.add(each.match);
+      else taken.candidates.add(each);
+  }
+  if (taken.matches.size > 0)
+    for (const match of matches.splice(0)) if (!taken.matches.has(match)) matches.push(match);
+  return taken;
+}
+
+const mapSides = <T>(map: (side: Side) => T): BothSides<T> => ({
+  first: map('first'),
+  second: map('second'),
+});
+
+const rowsAt = (rows: PairRows, indexes: Indexes): PairRows =>
+  mapSides((side) => indexes[side].map((index) => rows[side][index]!));
+
+/** Returns the magnitude of the difference between the two sides' totals. */
+function differenceOf({ amount }: MatchingRules, rows: PairRows): bigint {
+  const { first, second } = mapSides((side) =>
+    rows[side].reduce((sum, row) => sum + (row[amount] as bigint), 0n),
+  );
+  return abs(first - second);
+}
+
+function proposalOf(
+  rules: MatchingRules,
+  rows: PairRows,
+  found: Indexes & { readonly pass?: number | null },
+  reason: IndexedProposal['reason'],
+): IndexedProposal {
+  const { first, second, pass = null } = found;
+  const own = rowsAt(rows, found);
+  const all = own.first.concat(own.second);
+  const differences = rules.shared.filter((field) =>
+    field === rules.amount ? differenceOf(rules, own) > 0n : all.some((row) => row[field] !== all[0]![field]),
+  );
+  return { first, second, pass, reason, differences };
+}
+
+/**
+ * Returns a test of whether a match comes from a later pass than one of its rows' withdrawn match, or differs by more in
+ * amount or date. Without it, a party could withdraw exact matches and take the tolerance of each.
+ */
+function worseThan(
+  rules: MatchingRules,
+  rows: PairRows,
+  withdrawn: readonly GradedRows[],
+): (match: IndexedMatch) => boolean {
+  if (withdrawn.length === 0) return () => false;
+  const flawsOf = (match: GradedRows): bigint[] => {
+    const days = match.first
+      .concat(match.second)
+      .map((row) => (row[rules.date ?? -1] ?? 0n) as bigint)
+      .sort(compareValues);
+    const pass = match.kind === 'manual' ? rules.passes.length : (match.pass ?? -1);
+    return [BigInt(pass), differenceOf(rules, match), days.at(-1)! - days[0]!];
+  };
+  const namesOf = (match: PairRows) => SIDES.flatMap((side) => match[side].map((row) => side + rowText(row)));
+  const best = new Map<string, bigint[]>();
+  for (const match of withdrawn) {
+    const flaws = flawsOf(match);
+    for (const name of namesOf(match))
+      best.set(name, best.get(name)?.map((each, i) => (each < flaws[i]! ? each : flaws[i]!)) ?? flaws);
+  }
+  return (match) => {
+    if (match.kind === 'with-differences') return false;
+    const graded = { ...match, ...rowsAt(rows, match) };
+    const flaws = flawsOf(graded);
+    return namesOf(graded).some((name) => best.get(name)?.some((each, i) => flaws[i]! > each));
+  };
 }
 
 /** Collects the last rows of each candidate, as many as `count` says. */
@@ -73,14 +213,14 @@ function lowerBound(rows: readonly SharedRow[], order: Uint32Array, row: SharedR
 function matchManually(
   { shared, currency, account }: MatchingRules,
   rows: PairRows,
-  manual: readonly ManualAction[],
+  manual: readonly ManualMatch[],
   matches: IndexedMatch[],
-): ManualAction[] {
+): ManualMatch[] {
   const order = { first: sortRows(rows.first, shared).order, second: sortRows(rows.second, shared).order };
   // The number of rows that are taken from each run of equal rows, by the place at which the run starts.
   const taken = { first: new Map<number, number>(), second: new Map<number, number>() };
   return manual.filter((action) => {
-    if (action.type !== 'match' || action.first.length === 0 || action.second.length === 0) return false;
+    if (action.first.length === 0 || action.second.length === 0) return false;
     const named = [...action.first, ...action.second];
     for (const field of [currency, account])
       if (field !== null && named.some((row) => row[field] !== named[0]![field])) return false;
@@ -105,14 +245,19 @@ function matchManually(
 }
 
 /**
- * Adds a match for each two equal rows that are not yet in one of `matches`. Returns the remaining rows as
+ * Adds a match for each two equal rows that are neither held nor in `matches`. Returns the remaining rows as
  * candidates, in canonical order.
  */
-function matchEqualRows({ shared }: MatchingRules, rows: PairRows, matches: IndexedMatch[]): Candidate[] {
+function matchEqualRows(
+  { shared }: MatchingRules,
+  rows: PairRows,
+  matches: IndexedMatch[],
+  held: Indexes,
+): Candidate[] {
   const offset = rows.first.length;
   const { order, isTied } = sortRows(rows.first.concat(rows.second), shared);
   const isMatched = new Uint8Array(order.length);
-  for (const { first, second } of matches) {
+  for (const { first, second } of [...matches, held]) {
     for (const index of first) isMatched[index] = 1;
     for (const index of second) isMatched[offset + index] = 1;
   }
@@ -162,10 +307,7 @@ function toleratedByCurrency(rules: MatchingRules, rows: PairRows, matches: read
   const tolerated: ToleratedMatch[] = [];
   for (const [index, match] of matches.entries()) {
     if (match.kind !== 'within-tolerance' && match.kind !== 'grouped') continue;
-    let difference = 0n;
-    for (const row of match.first) difference += rows.first[row]![rules.amount] as bigint;
-    for (const row of match.second) difference -= rows.second[row]![rules.amount] as bigint;
-    const size = abs(difference);
+    const size = differenceOf(rules, rowsAt(rows, match));
     if (size > 0n) tolerated.push({ index, values: rows.first[match.first[0]!]!, size });
   }
   return bucketsBy(tolerated, rules.currency === null ? [] : [rules.currency]);

@@ -3,15 +3,16 @@
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
 import { optionError } from '../../../data/option-error.js';
 import { rowLoader } from '../../../data/records/row-loader.js';
+import { formatAmount } from '../../../data/schema/matching/amounts.js';
 import { matchingRules } from '../../../data/schema/matching/compile.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
-import { checkValue, formatValue, type Value, valueError } from '../../../data/schema/value.js';
+import { checkValue, type Value, valueError } from '../../../data/schema/value.js';
 import { sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, MatchKind } from '../types.js';
 import { matchRows, toleratedTotals } from './match-rows.js';
-import { suggestMatches } from './suggest.js';
+import { fillReference, findOffsets } from './preparation.js';
 
 /**
  * Rows of the two parties.
@@ -40,38 +41,40 @@ export interface Match<R> extends OursAndTheirs<R> {
 }
 
 /**
- * Open rows that may belong together, for a person to review.
+ * Open rows that may belong together, for a person to confirm.
  * @category Matching rows
  * @experimental
  */
-export interface MatchSuggestion<R> extends OursAndTheirs<R> {
+export interface MatchProposal<R> extends OursAndTheirs<R> {
   /**
-   * `typo`: the amounts are equal, and one text differs by one or two edits. `same-amount`: no other open rows have
-   * this amount. `sum`: two to four rows add up to one of the other party.
+   * `pass`: a pass only proposes them. `typo`: the amounts are equal, and one text differs by one or two edits.
+   * `same-amount`: no other open rows have this amount. `sum`: two to four rows add up to one of the other party.
    */
-  readonly reason: 'typo' | 'same-amount' | 'sum';
-  /** The shared fields in which the rows differ, apart from the amount. */
+  readonly reason: 'pass' | 'typo' | 'same-amount' | 'sum';
+  /** The shared fields in which the rows differ. Amounts are compared in total. */
   readonly differences: readonly string[];
 }
 
 /**
- * The result of {@link match}. Every row is in exactly one of `matches`, `ambiguous` and `unpaired`.
+ * The result of {@link match}. Every row is in exactly one of `matches`, `offsets`, `ambiguous` and `unpaired`.
  * @category Matching rows
  * @experimental
  */
 export interface MatchResult<R> {
   /** The paired rows: the exact matches, and then those of each pass. */
   readonly matches: readonly Match<R>[];
+  /** The rows that cancel within one party's book: each booking, followed by its reversal. */
+  readonly offsets: OursAndTheirs<R>;
   /** The rows that tied between unequal candidates, and those candidates. */
   readonly ambiguous: OursAndTheirs<R>;
   /** The rows for which no pass found a partner. */
   readonly unpaired: OursAndTheirs<R>;
   /** The sum of the tolerated differences of amounts, without their signs, for each currency that has any. */
   readonly tolerated: readonly { readonly currency: string | null; readonly total: string }[];
-  /** Near misses among the ambiguous and unpaired rows. Unlike the rest, they can depend on which side is ours. */
-  readonly suggestions: readonly MatchSuggestion<R>[];
-  /** False if the search for suggestions used up its steps, so that there may be more. */
-  readonly hasAllSuggestions: boolean;
+  /** The proposals among the ambiguous and unpaired rows. Only the sums can depend on which side is ours. */
+  readonly proposals: readonly MatchProposal<R>[];
+  /** False if the search for near misses used up its steps, so that there may be more. */
+  readonly hasAllProposals: boolean;
 }
 
 /**
@@ -124,14 +127,13 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   if (!Array.isArray(schema?.fields))
     optionError('rules', 'is not a schema from defineSchema or parseSchema');
   const rules = matchingRules(schema);
-  const ours = loadRows(schema, 'ours', options.ours);
-  const theirs = loadRows(schema, 'theirs', options.theirs);
+  const { open: ours, offset: ourOffsets } = loadRows(schema, 'ours', options.ours);
+  const { open: theirs, offset: theirOffsets } = loadRows(schema, 'theirs', options.theirs);
   const rows = {
     first: ours.map(({ values }) => sharedRow(rules, values, 'first')),
     second: theirs.map(({ values }) => sharedRow(rules, values, 'second')),
   };
   const result = matchRows(rules, rows);
-  const { suggestions, isComplete } = suggestMatches(rules, rows, result);
 
   const given = ({ first, second }: BothSides<readonly number[]>) => ({
     ours: first.map((index) => ours[index]!.given),
@@ -145,32 +147,34 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
       differences: names(each.differences),
       ...given(each),
     })),
+    offsets: { ours: ourOffsets, theirs: theirOffsets },
     ambiguous: given(result.ambiguous),
     unpaired: given(result.unpaired),
     tolerated: toleratedTotals(rules, rows, result.matches).map(({ currency, total }) => ({
       currency: currency as string | null,
-      total: formatValue(rules.fields[rules.amount]!, total),
+      total: formatAmount(rules, total, currency),
     })),
-    suggestions: suggestions.map((each) => ({
-      reason: each.reason,
+    proposals: result.proposals.map((each) => ({
+      reason: each.reason as MatchProposal<never>['reason'],
       differences: names(each.differences),
       ...given(each),
     })),
-    hasAllSuggestions: isComplete,
+    hasAllProposals: result.hasAllProposals,
   };
 }
 
-/** Checks one party's rows, and sorts them by the fields that are not shared, so that their given order decides nothing. */
+/** Checks one party's rows, sorts them so that their given order decides nothing, and takes out the offsets. */
 function loadRows<R>(schema: Schema, party: string, rows: Iterable<R>) {
   if (typeof rows?.[Symbol.iterator] !== 'function') optionError(party, 'is not a list of rows');
-  const { counterparty, unshared } = matchingRules(schema);
+  const rules = matchingRules(schema);
+  const { counterparty, shared, unshared } = rules;
   const loaded: { readonly given: R; readonly values: readonly Value[] }[] = [];
   let given: R;
   const load = rowLoader(schema, {}, (values) => {
     for (const [index, field] of schema.fields.entries()) checkValue(field, values[index] as Value);
     if (counterparty !== null && values[counterparty] !== (loaded[0]?.values ?? values)[counterparty])
       valueError(schema.fields[counterparty]!.name, 'differs from the rows before: match one pair at a time');
-    loaded.push({ given, values });
+    loaded.push({ given, values: fillReference(rules, values) });
   });
   try {
     for (given of rows) load(given);
@@ -180,7 +184,17 @@ function loadRows<R>(schema: Schema, party: string, rows: Iterable<R>) {
   }
   const { order } = sortRows(
     loaded.map(({ values }) => values),
-    unshared,
+    rules.reference === null ? unshared : [...unshared, ...shared],
   );
-  return loaded.map((_, at) => loaded[order[at]!]!);
+  const sorted = loaded.map((_, at) => loaded[order[at]!]!);
+  const offset = new Set(
+    findOffsets(
+      rules,
+      sorted.map(({ values }) => values),
+    ).flat(),
+  );
+  return {
+    open: sorted.filter((_, at) => !offset.has(at)),
+    offset: [...offset].map((at) => sorted[at]!.given),
+  };
 }

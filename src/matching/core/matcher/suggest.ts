@@ -1,4 +1,4 @@
-/** Suggestions: near misses among the open rows, for a person to review. They are never matches, and are not signed. */
+/** The search for near misses among the rows that no pass has paired. Its suggestions become proposals. */
 
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
@@ -14,8 +14,6 @@ export interface IndexedSuggestion extends BothSides<readonly number[]> {
    * rows add up to one of the other party.
    */
   readonly reason: 'typo' | 'same-amount' | 'sum';
-  /** The shared fields in which the rows differ, ascending. For a sum, the amount is not among them. */
-  readonly differences: readonly number[];
 }
 
 /** The suggestions for one pair. */
@@ -48,13 +46,13 @@ interface OpenRow {
 export function suggestMatches(
   rules: MatchingRules,
   rows: BothSides<readonly SharedRow[]>,
-  { unpaired, ambiguous }: PairMatches,
+  { unpaired, ambiguous }: Pick<PairMatches, 'unpaired' | 'ambiguous'>,
 ): PairSuggestions {
   const open = SIDES.flatMap((side) =>
     [...unpaired[side], ...ambiguous[side]].map((index) => ({
       side,
       index,
-      values: rows[side][index]!,
+      values: rows[side][index]!.slice(),
       isSuggested: false,
     })),
   );
@@ -87,13 +85,9 @@ class Search {
   suggest(reason: IndexedSuggestion['reason'], rows: readonly OpenRow[]): void {
     if (rows.some(({ isSuggested }) => isSuggested)) return;
     for (const row of rows) row.isSuggested = true;
-    const { shared, amount } = this.#rules;
-    const differences = shared.filter(
-      (field) => field !== amount && rows.some(({ values }) => values[field] !== rows[0]!.values[field]),
-    );
     const indexes = (own: readonly OpenRow[]) => own.map(({ index }) => index).sort((a, b) => a - b);
     const { first, second } = bySide(rows);
-    this.suggestions.push({ reason, differences, first: indexes(first), second: indexes(second) });
+    this.suggestions.push({ reason, first: indexes(first), second: indexes(second) });
   }
 
   /** Among rows of one amount, suggests those that are each other's nearest in spelling, without a tie. */

@@ -59,14 +59,9 @@ describe('a schema with matching rules', () => {
     expect(matching).not.toContain('TARGET');
   });
 
-  it('refuses a group whose window the two parties would see from opposite ends', () => {
-    const matching = {
-      mirror: { units: 'negate' },
-      passes: [{ equal: [], group: 'reference', window: { units: 1 } }],
-    };
-    expect(() => schemaWith(matching, { fields: { ...fields, units: { type: 'integer' } } })).toThrow(
-      'passes[0].window: of a pass with `group` cannot be on a negated field',
-    );
+  it('refuses a pattern with a group, whose time to test a word may have no bound', () => {
+    const matching = { reference: 'reference', referenceIn: { field: 'reference', pattern: '(INV)-1' } };
+    expect(() => schemaWith(matching)).toThrow('referenceIn.pattern: may have no groups');
   });
 
   it('mirrors a row, and back', () => {

@@ -9,17 +9,21 @@ import { scoreMatcher } from '../../../../tools/bench/matching/score.js';
 import { describeWithExternalData, externalPath, readExternal } from '../../../external-data.js';
 
 describe('the ready nostro rules on generated books', () => {
-  it.each([1000, 20_000])(
-    'match nine rows in ten with at most two errors in a thousand, for %i payments',
-    (payments) => {
-      const score = scoreMatcher(
-        generateBooks({ banks: ['a', 'b'], payments, random: new Random(payments) }),
-      );
-      expect(score.matchedShare).toBeGreaterThanOrEqual(0.9);
-      expect(score.precision).toBeGreaterThanOrEqual(0.998);
-      expect(score.ambiguousRows).toBeGreaterThan(0);
-    },
-  );
+  const scoreOf = (options: object) =>
+    scoreMatcher(
+      generateBooks({ banks: ['a', 'b'], payments: 20_000, random: new Random(20_000), ...options }),
+    );
+
+  it('close nine rows in ten with at most one error in a thousand, and propose most of the rest', () => {
+    const score = scoreOf({});
+    expect(score.matchedShare).toBeGreaterThanOrEqual(0.9);
+    expect(score.precision).toBeGreaterThanOrEqual(0.999);
+    expect(score.coverage).toBeGreaterThanOrEqual(0.95);
+  });
+
+  it.each([{ roundShare: 0.8 }, { hasReferences: false }])('are as precise with %o', (options) => {
+    expect(scoreOf(options).precision).toBeGreaterThanOrEqual(0.999);
+  });
 });
 
 /** Reads lines that begin with a party and its counterparty, into the remaining cells by `party,counterparty`. */

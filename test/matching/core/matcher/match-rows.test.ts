@@ -5,9 +5,8 @@ import type { PassDefinition } from '../../../../src/data/schema/matching/defini
 import { type MatchingRules, mirrorRow } from '../../../../src/data/schema/matching/rules.js';
 import { parseSchema } from '../../../../src/data/schema/schema-json.js';
 import { matchRows } from '../../../../src/matching/core/matcher/match-rows.js';
-import { suggestMatches } from '../../../../src/matching/core/matcher/suggest.js';
 import { compareRows, SIDES } from '../../../../src/matching/core/rows.js';
-import type { ManualAction, SharedRow } from '../../../../src/matching/core/types.js';
+import type { ManualMatch, SharedRow } from '../../../../src/matching/core/types.js';
 import { describeResult, referenceMatch } from './reference-matcher.js';
 
 const text = { type: 'string', optional: true };
@@ -57,6 +56,8 @@ const PASSES: readonly PassDefinition[] = [
   { equal: [], window: { amount: { absolute: '1', relative: '0.5' } } },
   { equal: [], group: 'reference', window: { day: 3 } },
   { equal: ['reference'], group: 'reference', window: { amount: 2 } },
+  { equal: [], group: 'reference', window: { day: 4, amount: 1 } },
+  { equal: [], group: 'reference', window: { amount: { relative: '0.5' }, day: 2 } },
 ];
 
 /** Few values, so that ties, repeated rows and groups are common. */
@@ -110,6 +111,7 @@ describe('the matcher', () => {
         const turnedBack = describeResult(
           { first: mirrored(theirRows.second), second: mirrored(theirRows.first) },
           {
+            ...theirs,
             matches: theirs.matches.map((each) => ({
               ...each,
               ...turned(each),
@@ -152,8 +154,7 @@ describe('the matcher', () => {
 
   it('applies a manual match first, and only if all its rows are open and in one currency', () => {
     const rows = sorted([row(5), row(5), row(9)], [row(5), row(7), row(9, 0, null, 'USD')]);
-    const action = (first: SharedRow[], second: SharedRow[]): ManualAction => ({
-      type: 'match',
+    const action = (first: SharedRow[], second: SharedRow[]): ManualMatch => ({
       first,
       second,
     });
@@ -163,7 +164,6 @@ describe('the matcher', () => {
       action([row(5)], [row(8)]),
       action([row(9)], []),
       action([row(9)], [row(9, 0, null, 'USD')]),
-      { ...action([row(9)], [row(5)]), type: 'reversal' },
       valid,
       action([row(5)], [row(5)]),
     ]);
@@ -207,13 +207,24 @@ describe('hostile rows', () => {
     expect(reads / (2 * COUNT)).toBeLessThan(150);
   });
 
-  it('end the search for suggestions, which says so', () => {
+  it('are ambiguous once their nearest 32 candidates are gone', () => {
+    const { matches, ambiguous } = matchRows(
+      rulesWith([wide]),
+      sorted(
+        times((i) => row(1, i)),
+        times((i) => row(1, COUNT + i)),
+      ),
+    );
+    expect([matches.length, ambiguous.first.length]).toEqual([32, COUNT - 32]);
+  });
+
+  it('end the search for near misses, which says so', () => {
     const rules = rulesWith([]);
     const long = (i: number) => `${i}`.padStart(100, 'x');
     const rows = sorted(
       times((i) => row(1, 0, long(i))),
       times((i) => row(1, 0, long(COUNT + i))),
     );
-    expect(suggestMatches(rules, rows, matchRows(rules, rows)).isComplete).toBe(false);
+    expect(matchRows(rules, rows).hasAllProposals).toBe(false);
   });
 });

@@ -48,8 +48,8 @@ describe('match', () => {
     ['100'],
     ['200'],
     ['300'],
+    ['69.99', 'TIE'],
     ['70.01', 'TIE'],
-    ['70.02', 'TIE'],
   ]);
   const result = match({ rules, ours, theirs });
 
@@ -79,12 +79,12 @@ describe('match', () => {
 
   it('suggests a typo, a lone amount and a sum', () => {
     const ids = (rows: readonly { id: unknown }[]) => rows.map(({ id }) => id);
-    expect(result.suggestions.map((each) => [each.reason, ids(each.ours), ids(each.theirs)])).toEqual([
+    expect(result.proposals.map((each) => [each.reason, ids(each.ours), ids(each.theirs)])).toEqual([
       ['same-amount', [6], [4]],
       ['typo', [4], [3]],
       ['sum', [7], [5, 6, 7]],
     ]);
-    expect(result.hasAllSuggestions).toBe(true);
+    expect(result.hasAllProposals).toBe(true);
   });
 
   it('gives the same result for any order of the rows', () => {

@@ -1,5 +1,6 @@
 /** A slow matcher that follows the documentation literally, by comparing all rows with all. It shares no code with the passes. */
 import {
+  type Comparison,
   type EqualPass,
   isTolerated,
   type KeyPass,
@@ -77,19 +78,44 @@ export function referenceMatch(rules: MatchingRules, rows: BothSides<readonly Sh
     return edges.filter((edge) => edge.every(isOpen));
   };
 
+  /** Returns each value of one unit's rows with each of the other's. Amounts count in total. */
+  const valuePairs = ({ field }: Comparison, edge: Edge) => {
+    const [a, b] = edge.map((unit) =>
+      (field === rules.amount ? [unit.values] : unit.rows).map((row) => row[field] as bigint),
+    );
+    return a!.flatMap((x) => b!.map((y) => [x, y] as const));
+  };
+  const pairNearest = (
+    units: readonly Unit[],
+    accepts: (a: Unit, b: Unit) => boolean,
+    measured: readonly Comparison[],
+    number: number,
+  ): void => {
+    const gap = (each: Comparison, edge: Edge): number =>
+      Math.max(
+        ...valuePairs(each, edge).map(([x, y]) =>
+          x === y ? 0 : Math.abs(Number(positionOf(each, x) - positionOf(each, y))),
+        ),
+      );
+    const distance = (edge: Edge): number => measured.reduce((sum, each) => 1000 * sum + gap(each, edge), 0);
+    for (let edges = edgesOf(units, accepts); edges.length > 0; edges = edgesOf(units, accepts)) {
+      const least = Math.min(...edges.map(distance));
+      for (const edge of withoutTies(edges.filter((each) => distance(each) === least)))
+        pair(edge, edge.some((unit) => unit.rows.length > 1) ? 'grouped' : 'within-tolerance', number);
+    }
+  };
+
   const keyPass = ({ key, comparisons }: KeyPass, number: number): void => {
     const differences = (a: Unit, b: Unit): number[] =>
       comparisons.filter((c) => !isTolerated(c, a.values[c.field]!, b.values[c.field]!)).map((c) => c.field);
-    for (const edge of withoutTies(
-      edgesOf(all, (a, b) => agree(key, a, b) && differences(a, b).length === 0),
-    ))
-      pair(edge, 'within-tolerance', number);
+    const measured = comparisons.filter(({ tiers }) => tiers.length > 0);
+    pairNearest(all, (a, b) => agree(key, a, b) && differences(a, b).length === 0, measured, number);
     for (const edge of withoutTies(edgesOf(all, (a, b) => agree(key, a, b))))
       pair(edge, 'with-differences', number, differences(...edge));
   };
 
   const groupsOf = ({ equal, window, group }: EqualPass): Unit[] => {
-    const needed = window ? [...equal, window.field] : equal;
+    const needed = [...equal, ...window.map(({ field }) => field)];
     const eligible = all.filter((unit) => isOpen(unit) && agree(needed, unit, unit));
     return eligible.flatMap((unit) => {
       if (group === null || unit.values[group] === null) return [unit];
@@ -99,8 +125,8 @@ export function referenceMatch(rules: MatchingRules, rows: BothSides<readonly Sh
       if (members[0] !== unit) return [];
       const column = (field: number) => members.map(({ values }) => values[field] as bigint);
       const values = [...unit.values];
-      if (window) values[window.field] = column(window.field).reduce((a, b) => (a > b ? a : b));
       values[rules.amount] = column(rules.amount).reduce((a, b) => a + b);
+      if (members.length > 1 && values[rules.amount] === 0n) return [];
       return [
         unitOf(
           unit.side,
@@ -114,18 +140,11 @@ export function referenceMatch(rules: MatchingRules, rows: BothSides<readonly Sh
   const equalPass = (pass: EqualPass, number: number): void => {
     const { equal, window } = pass;
     const units = groupsOf(pass);
-    const fields = window?.field === rules.amount ? equal : [...equal, rules.amount];
+    const fields = window.some(({ field }) => field === rules.amount) ? equal : [...equal, rules.amount];
     const accepts = (a: Unit, b: Unit): boolean =>
       agree(fields, a, b) &&
-      (!window || isTolerated(window, a.values[window.field]!, b.values[window.field]!));
-    const position = ({ values }: Unit) =>
-      window ? Number(positionOf(window, values[window.field] as bigint)) : 0;
-    const distance = ([a, b]: Edge): number => Math.abs(position(a) - position(b));
-    for (let edges = edgesOf(units, accepts); edges.length > 0; edges = edgesOf(units, accepts)) {
-      const least = Math.min(...edges.map(distance));
-      for (const edge of withoutTies(edges.filter((each) => distance(each) === least)))
-        pair(edge, edge.some((unit) => unit.rows.length > 1) ? 'grouped' : 'within-tolerance', number);
-    }
+      window.every((each) => valuePairs(each, [a, b]).every(([x, y]) => isTolerated(each, x, y)));
+    pairNearest(units, accepts, window, number);
   };
 
   for (const edge of edgesOf(all, (a, b) => textOf(a.rows) === textOf(b.rows))) pair(edge, 'exact', null);

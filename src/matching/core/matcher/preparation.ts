@@ -1,0 +1,58 @@
+/** The two steps that a party takes within its own book, before it offers any row. */
+
+import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
+import { type MatchingRules, signedAmount } from '../../../data/schema/matching/rules.js';
+import { readValue, type Value } from '../../../data/schema/value.js';
+import { rowText } from '../rows.js';
+import type { SharedRow } from '../types.js';
+
+/** The longest word that is tested, which is the length of a reference in ISO 20022. */
+const MAX_WORD = 35;
+const WORD = /[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu;
+
+/** Fills an empty reference from the free text, if exactly one distinct word there fits the pattern. */
+export function fillReference(rules: MatchingRules, values: readonly Value[]): readonly Value[] {
+  const { reference, referenceIn, fields } = rules;
+  if (reference === null || !referenceIn || values[reference] !== null) return values;
+  const words = (values[referenceIn.field] as string | null)?.match(WORD) ?? [];
+  const hits = words.filter((word) => word.length <= MAX_WORD && referenceIn.pattern.test(word));
+  const [found, ...others] = new Set(
+    hits.map((word) => unlessRefused(() => readValue(fields[reference]!, word))),
+  );
+  return found && others.length === 0 ? values.with(reference, found) : values;
+}
+
+/**
+ * Returns the indexes of each booking and its reversal: two rows with one filled reference, account and currency, whose
+ * amounts cancel. Of several such rows, the earliest by date and then by place offset each other.
+ */
+export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): number[][] {
+  const { reference, account, currency, date } = rules;
+  if (reference === null) return [];
+  const indexes = [...rows.keys()].filter((index) => rows[index]![reference] !== null);
+  const amountAt = (index: number): bigint => signedAmount(rules, rows[index]!) ?? 0n;
+  const paid = new Set(
+    indexes.filter((index) => amountAt(index) < 0n).map((index) => rows[index]![reference]),
+  );
+  const inBothDirections = new Set<Value>();
+  for (const index of indexes)
+    if (amountAt(index) > 0n && paid.has(rows[index]![reference]))
+      inBothDirections.add(rows[index]![reference]!);
+  if (inBothDirections.size === 0) return [];
+  const candidates = indexes.filter((index) => inBothDirections.has(rows[index]![reference]!));
+  if (date !== null) candidates.sort((a, b) => compareValues(rows[a]![date]!, rows[b]![date]!));
+
+  const scope = [reference, account, currency].filter((field) => field !== null);
+  const keyOf = (index: number, amount: bigint) =>
+    rowText([...scope.map((field) => rows[index]![field]!), amount]);
+  const receipts = new Map<string, number[]>();
+  for (const index of candidates.toReversed()) {
+    const key = keyOf(index, amountAt(index));
+    if (amountAt(index) > 0n && !receipts.get(key)?.push(index)) receipts.set(key, [index]);
+  }
+  return candidates.flatMap((index) => {
+    const other = receipts.get(keyOf(index, -amountAt(index)))?.pop();
+    return other === undefined ? [] : [[index, other].sort((a, b) => a - b)];
+  });
+}
