@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, period
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
-import { PERIOD_WEAKENINGS, type Search, searchClocks, searchClose, searchStart } from './period/search.js';
+import { CHAIN_WEAKENINGS, type Search, searchChain } from './pair-chain/search.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
@@ -183,17 +183,15 @@ const parts: Record<string, () => void> = {
       });
   },
 
-  period() {
-    const holds = ({ states, found }: Search) => ({ counts: `${states} states`, failure: found });
-    for (const banks of [4, 5, 6, 7, 10])
-      report(`the start of a period: n = ${banks}`, () =>
-        holds(searchStart(banks, Math.floor((banks - 1) / 3))),
-      );
-    report('the clocks of a period: n = 4, 12 ticks', () => holds(searchClocks(24)));
-    report('the close of a period: n = 4', () => holds(searchClose()));
-    for (const [name, search, expected] of PERIOD_WEAKENINGS)
+  'pair-chain'() {
+    for (const counterparty of ['honest', 'byzantine'] as const)
+      report(`a pair's chain: 5 attempts, ${counterparty} counterparty`, () => {
+        const { states, found } = searchChain(5, counterparty);
+        return { counts: `${states} states`, failure: found };
+      });
+    for (const [name, counterparty, rules, expected] of CHAIN_WEAKENINGS)
       report(`if ${name}`, () => {
-        const { states, found } = search();
+        const { states, found } = searchChain(3, counterparty, rules);
         return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
       });
   },
