@@ -17,15 +17,15 @@ export type {
   ToleranceDefinition,
 } from '../data/schema/matching/definition.js';
 export { readyRules } from '../data/schema/matching/ready-rules.js';
+export type { MatchBreakKind } from './core/book/types.js';
 export {
   type Match,
   type MatchOptions,
+  type MatchProposal,
   type MatchResult,
-  type MatchSuggestion,
   match,
   type OursAndTheirs,
 } from './core/matcher/match.js';
-export type { MatchBreakKind } from './core/open-items.js';
-export { type PeriodSealDocument, type VerifiedPeriodSeal, verifyPeriodSeal } from './core/period/seal.js';
+export { type PairResultDocument, type VerifiedPairResult, verifyPairResult } from './core/pair/document.js';
 export { type MatchReceiptDocument, type VerifiedMatchReceipt, verifyMatchReceipt } from './core/receipt.js';
 export type { MatchKind } from './core/types.js';

@@ -1,26 +1,28 @@
+import { toHex, utf8 } from '../crypto/encoding/bytes.js';
+import { hash } from '../crypto/hashes/hash.js';
 import { scaleOf } from '../data/schema/field.js';
 import { matchingRules } from '../data/schema/matching/compile.js';
 import type { MatchingRules } from '../data/schema/matching/rules.js';
 import { columnKey } from '../data/schema/normalise.js';
 import type { Schema } from '../data/schema/schema.js';
-import type { Value } from '../data/schema/value.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
 import { AMOUNT_SCALE } from './readers/bank-statements/bank-statement.js';
 import type { Source } from './source.js';
 import { sourceError } from './source-error.js';
 import type { ClosingBalance } from './source-row.js';
-import { BookBuilder } from './table/book-builder.js';
+import { BookBuilder, type ExportedRow } from './table/book-builder.js';
+import { RowFilter } from './table/row-filter.js';
 import { type TableFindings, TableLoader } from './table/table-loader.js';
 
 /** The maximum number of rows of a book. All of them are held in memory. */
 const MAX_ROWS = 5_000_000;
 
 /** A party's rows under a schema with matching rules. */
-export interface Book extends TableFindings {
-  /** The values of each row in schema order. Rows are in file order, and equal rows are all kept. */
-  readonly rows: readonly (readonly Value[])[];
-  /** The line of each row, from 1. */
-  readonly lines: readonly number[];
+export interface ExportedBook extends TableFindings {
+  /** The rows in file order. Equal rows are all kept. */
+  readonly rows: readonly ExportedRow[];
+  /** Returns a digest of the rows, as 32 hexadecimal digits. */
+  digest(): string;
   /** The closing balances that a bank statement states, in the unit and with the sign of the rules' amount. */
   readonly balances: readonly ClosingBalance[];
 }
@@ -29,29 +31,58 @@ export interface Book extends TableFindings {
  * Reads a source for bilateral matching, and always closes it. Headers, cells, dialects and errors are those of
  * `readSource`. A row whose `id` an earlier row has is a bad row.
  *
- * @param options `counterparty` is the other party of all rows if the source has no column for it
+ * @param options `counterparty` is the other party of all rows if the source has no column for it, and
+ * `cancelledWhere` has the conditions that a row must all meet to count as cancelled
  * @throws `SCHEMA_INVALID` if the schema has no matching rules, and the errors of `readSource`
  */
 export async function readBook(
   schema: Schema,
   source: Source,
-  options: { readonly skipBadRows?: boolean | undefined; readonly counterparty?: string | undefined } = {},
-): Promise<Book> {
+  options: {
+    readonly skipBadRows?: boolean | undefined;
+    readonly counterparty?: string | undefined;
+    readonly cancelledWhere?: readonly string[] | undefined;
+  } = {},
+): Promise<ExportedBook> {
   try {
     const rules = matchingRules(schema);
     const dialect = withCounterparty(rules, source, options.counterparty);
-    const book = new BookBuilder(rules);
+    const book = new BookBuilder(rules, options.counterparty ?? '');
     const table = new TableLoader(schema, source, dialect, options.skipBadRows ?? false, book);
-    for await (const rows of source.batches(table.wanted)) {
+    const where = options.cancelledWhere ?? [];
+    const marks = new RowFilter(
+      schema,
+      table.mapping,
+      source.name,
+      { ...dialect, where },
+      (field, row) => table.peek(row)![field]!,
+    );
+    if (where.length > 0) book.isCancelled = (row) => marks.keeps(row);
+    for await (const rows of source.batches(new Set([...table.wanted, ...marks.columns]))) {
       table.add(rows);
       if (book.rows.length > MAX_ROWS)
         sourceError('SOURCE_TOO_LARGE', source.name, `more than ${MAX_ROWS} rows cannot be matched at once`);
     }
     const balances = closingBalances(rules, source, dialect);
-    return { ...table.endBook(book), rows: book.rows, lines: book.lines, balances };
+    return { ...table.endBook(book), rows: book.rows, digest: digestOf.bind(null, book.rows), balances };
   } finally {
     await source.close();
   }
+}
+
+/** The number of rows that are hashed at once. */
+const DIGEST_ROWS = 1024;
+
+/** Returns the digest of an export's rows, as 32 hexadecimal digits. */
+export function digestOf(rows: readonly ExportedRow[]): string {
+  let digest: Uint8Array = new Uint8Array(32);
+  for (let at = 0; at < rows.length; at += DIGEST_ROWS) {
+    const texts = rows
+      .slice(at, at + DIGEST_ROWS)
+      .map(({ values, entry, isCancelled }) => [values.map((value) => `${value ?? ''}`), entry, isCancelled]);
+    digest = hash('book-export', digest, utf8(JSON.stringify(texts)));
+  }
+  return toHex(digest.subarray(0, 16));
 }
 
 /** Returns the source's dialect, with the counterparty as a constant if neither a column nor a constant gives it. */

@@ -15,6 +15,8 @@ export interface SourceRow {
   readonly line: number;
   /** @internal The member of an archive that `line` refers to. */
   readonly member?: string | undefined;
+  /** @internal For an entry of a bank statement, a text that identifies the account and the statement. */
+  readonly statement?: string;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV file was in quotes, if that matters to the dialect's `nulls`. */

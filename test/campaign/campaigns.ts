@@ -157,7 +157,7 @@ async function barrier(): Promise<Campaign<BarrierScenario>> {
   };
 }
 
-/** Periods of bilateral matching with open items, with simulated signatures. */
+/** Days of bilateral matching with books that change, with simulated signatures. */
 async function matching(): Promise<Campaign<MatchingScenario>> {
   const campaign = new MatchingCampaign(await loadBls());
   return {
@@ -168,8 +168,8 @@ async function matching(): Promise<Campaign<MatchingScenario>> {
     minCoverage: {
       'two parties': 0.1,
       'a crash and restart': 0.4,
-      'a co-signed result that is not confirmed': 0.05,
-      'a relayed statement': 0.05,
+      'a result after a later reading': 0.3,
+      'a withdrawn match': 0.6,
       'a reversed manual match': 0.3,
       'compressed rows searched': 0.3,
     },

@@ -156,14 +156,9 @@ export const BOUNDS: readonly Bound[] = [
     code: { 'src/crypto/bls/certificate.ts': ['SignatureCollector'] },
   },
   {
-    resource: 'The log of matching',
-    bound: 'One open period, and at most n + 16 seals.',
-    code: { 'src/matching/core/period/state.ts': ['PeriodState.addSeal'] },
-  },
-  {
-    resource: 'Verifications for closing a period',
-    bound: 'At most n signatures and one certificate from each bank.',
-    code: { 'src/matching/core/period/machine.ts': ['periodMachine'] },
+    resource: 'Attempts of a pair in matching',
+    bound: 'Three for each reading of the export, and one stored result that is not co-signed.',
+    code: { 'src/matching/core/pair/chain.ts': ['MAX_ATTEMPTS', 'PairChain.#dropPrepared'] },
   },
   {
     resource: 'Messages of a pair in matching',

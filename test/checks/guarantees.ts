@@ -128,34 +128,31 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: [],
     },
     {
-      rule: 'A pair result has effect only if the statements of both banks name it.',
-      attack: 'A row is closed at one bank and open at the other.',
-      code: { 'src/matching/core/period/statement.ts': ['isConfirmed'] },
+      rule: 'A match stands only while its rows do, and the agreed balance is that of the standing matches.',
+      attack: 'A cancelled or corrected row stays matched and signed.',
+      code: { 'src/matching/core/book/pair-book.ts': ['PairBook.remove', 'PairBook.apply'] },
       tests: {},
-      mutations: ['matching-one-statement-confirms'],
+      mutations: [
+        'matching-change-not-withdrawn',
+        'matching-late-change-not-withdrawn',
+        'matching-withdrawn-balance-kept',
+      ],
     },
   ],
   Integrity: [
     {
-      rule: 'In matching, a bank accepts one offer and signs one result for each pair and period.',
-      attack: 'A counterparty fits its rows to the other’s, or obtains two results.',
-      code: { 'src/matching/core/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#signedBefore'] },
-      tests: {
-        'test/matching/core/pair/session.test.ts': [
-          'cannot replace its offer once it has seen the seed, even across a crash',
-          'signs no second result if its records give another',
-        ],
-      },
-      mutations: [],
+      rule: 'In matching, a bank signs one result for each parent.',
+      attack: 'A counterparty withholds its signature, and obtains two results.',
+      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#announce'] },
+      tests: {},
+      mutations: ['matching-signs-again'],
     },
     {
-      rule: 'Two banks match only if their offers name the same last confirmed result.',
+      rule: 'Two banks match only if they name the same last result, or both have approved a restart.',
       attack: 'A row is matched twice.',
-      code: { 'src/matching/core/pair/session.ts': ['PairSession.#onOffer'] },
-      tests: {
-        'test/matching/core/pair/session.test.ts': ['banks that disagree on the last confirmed result'],
-      },
-      mutations: [],
+      code: { 'src/matching/core/pair/chain.ts': ['obstacleBetween'] },
+      tests: {},
+      mutations: ['matching-parents-uncompared', 'matching-restart-by-one'],
     },
     {
       rule: 'A receipt for a key needs the signatures of a quorum.',
@@ -165,11 +162,21 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['receipt-without-quorum'],
     },
     {
-      rule: 'A receipt for a match needs a result that both banks signed and stated in the seal.',
-      attack: 'A result without effect, or one signed later, passes for a confirmed one.',
-      code: { 'src/matching/core/receipt.ts': ['checkMatchReceipt', 'confirms'] },
-      tests: { 'test/matching/core/receipt.test.ts': ['a forged receipt'] },
-      mutations: [],
+      rule: 'A receipt for a match needs a result that both banks signed, and names retired keys.',
+      attack: 'One bank, or a thief with old keys, invents a match.',
+      code: {
+        'src/matching/core/receipt.ts': ['expectInBody'],
+        'src/matching/core/pair/document.ts': ['checkSigners'],
+      },
+      tests: { 'test/matching/core/receipt.test.ts': ['a forged receipt', 'after a succession'] },
+      mutations: ['match-receipt-unsigned', 'match-receipt-outside-body', 'match-receipt-hides-retired-key'],
+    },
+    {
+      rule: 'A decision on matched or open rows counts only while a second person approves it.',
+      attack: 'One person writes off a row, or a revoked match takes effect.',
+      code: { 'src/matching/node/period-ledger.ts': ['PeriodLedger.approvals'] },
+      tests: { 'test/matching/node/period-breaks.test.ts': ['a manual match'] },
+      mutations: ['decision-without-checker', 'approval-not-revoked'],
     },
     {
       rule: 'Evidence needs two valid signatures on conflicting statements for one slot.',
@@ -770,14 +777,11 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: [],
     },
     {
-      rule: 'A period closes only on a quorum, whose honest banks carry the missing statements.',
-      attack: 'Byzantine banks or a leader leave honest pairs unconfirmed.',
-      code: {
-        'src/matching/core/period/state.ts': ['isClosed'],
-        'src/matching/core/period/sealer.ts': ['Sealer.relay'],
-      },
+      rule: 'In matching, a bank signs only a result that the other has stored, and keeps one that the other may have signed.',
+      attack: 'A crash or a deadline stops an honest pair for good.',
+      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#advance', 'PairChain.#begin'] },
       tests: {},
-      mutations: ['matching-closed-by-one', 'matching-relayed-unsigned', 'matching-statement-not-relayed'],
+      mutations: ['matching-signs-unagreed', 'matching-result-not-stored', 'matching-result-dropped-early'],
     },
   ],
   Termination: [

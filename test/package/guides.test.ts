@@ -41,7 +41,7 @@ async function execute(line: string): Promise<{ code: number | null; said: strin
   }
   const [npx, command, ...args] = words(line);
   if (npx === 'node') {
-    const { stdout } = await run(process.execPath, [join(ROOT, command!)], { cwd: folder.path });
+    const { stdout } = await run(process.execPath, [join(ROOT, command!), ...args], { cwd: folder.path });
     return { code: 0, said: stdout };
   }
   expect([npx, command], line).toEqual(['npx', 'concordat']);
@@ -88,8 +88,11 @@ it('the first tutorial gives the files that it shows, and its schema serves to c
 });
 
 it('the nostro tutorial finds the breaks that it lists, and the ledger’s true balance', async () => {
-  const [, , , , verified] = await follow('docs/tutorials/match-a-nostro.md');
-  expect(verified).toMatch(/dry run/i);
+  const outputs = await follow('docs/tutorials/match-a-nostro.md');
+  expect(outputs.at(-1)).toMatch(/dry run/i);
+  const [first, second] = outputs.filter((said) => said.includes('Reconciled'));
+  expect(first).toMatch(/102 exact.*1 grouped.*1 match with differences; 1 row unpaired/s);
+  expect(second).toMatch(/1 row unpaired.*1 earlier match.*1 amended, 1 cancelled/s);
   const rowsOf = (name: string) =>
     folder
       .text(name)
@@ -98,17 +101,14 @@ it('the nostro tutorial finds the breaks that it lists, and the ledger’s true 
       .slice(1)
       .map((line) => line.split(','));
   const breaks = rowsOf('out/ledger/breaks.csv');
-  expect(breaks.map(([, kind]) => kind)).toEqual([
-    ...Array(2).fill('with-differences'),
-    ...Array(6).fill('unpaired'),
-  ]);
-  expect(breaks.slice(0, 2).map((cells) => cells[5])).toEqual(['-15.000', '-15.000']);
-  expect(rowsOf('out/ledger/suggestions.csv')).toHaveLength(1);
+  expect(breaks.map(([, kind]) => kind)).toEqual(['with-differences', ...Array(8).fill('unpaired')]);
+  expect(breaks.slice(0, 2).map((cells) => cells[5])).toEqual(['-40.00', '-90000.00']);
+  expect(rowsOf('out/ledger/proposals.csv')).toHaveLength(2);
   const cents = rowsOf('ledger.csv').reduce(
-    (sum, [, , , debit, credit]) => sum + Math.round(100 * (Number(credit) - Number(debit))),
+    (sum, [, , , , debit, credit]) => sum + Math.round(100 * (Number(credit) - Number(debit))),
     -250_000_000,
   );
-  const balance = (cents / 100).toLocaleString('en', { minimumFractionDigits: 3 });
+  const balance = (cents / 100).toLocaleString('en', { minimumFractionDigits: 2 });
   expect(folder.text('out/ledger/report.html')).toContain(`${balance} <span class="soft">expected`);
 });
 

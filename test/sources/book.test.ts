@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../src/data/records/dataset.js';
+import { readyRules } from '../../src/data/schema/matching/ready-rules.js';
 import { parseSchema } from '../../src/data/schema/schema-json.js';
 import { readBook } from '../../src/sources/book.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
@@ -23,20 +24,20 @@ const open = (text: string, dialect: object = {}, name = 'a.csv') =>
 
 describe('readBook', () => {
   it('keeps equal rows, in file order and with their lines', async () => {
-    const { rows, lines, notices } = await readBook(PLAIN, await open('ref,amount\nb,2\n,\na,1\nb,2\n'));
-    expect(rows).toEqual([
+    const { rows, notices } = await readBook(PLAIN, await open('ref,amount\nb,2\n,\na,1\nb,2\n'));
+    expect(rows.map(({ values }) => values)).toEqual([
       ['b', 200n],
       ['a', 100n],
       ['b', 200n],
     ]);
-    expect(lines).toEqual([2, 4, 5]);
+    expect(rows.map(({ line }) => line)).toEqual([2, 4, 5]);
     expect(notices).toEqual([expect.stringContaining('1 row without a record is passed over')]);
   });
 
   it('applies the dialect and its conditions', async () => {
     const dialect = { delimiter: ';', decimal: ',', negate: ['amount'], where: ['ref != x'] };
     const { rows } = await readBook(PLAIN, await open('ref;amount\na;1,5\nx;2\n', dialect));
-    expect(rows).toEqual([['a', -150n]]);
+    expect(rows.map(({ values }) => values)).toEqual([['a', -150n]]);
   });
 
   it('refuses a bad cell with its place, and suggests footerRows for a total', async () => {
@@ -54,10 +55,26 @@ describe('readBook', () => {
     );
   });
 
+  it('takes an id from several columns, and a cancellation from a column that is no field', async () => {
+    const schema = schemaWith({ ref: { type: 'string' }, leg: { type: 'integer' } }, { id: ['ref', 'leg'] });
+    const text = 'ref,leg,amount,State\na,1,5,live\na,2,5,void\n';
+    const { rows } = await readBook(schema, await open(text), { cancelledWhere: ['State = void'] });
+    expect(rows.map(({ isCancelled }) => isCancelled)).toEqual([false, true]);
+    await expect(readBook(schema, await open(`${text}a,1,6,live\n`))).rejects.toThrow('same "ref" and "leg"');
+  });
+
+  it('tells equal entries of a statement apart by their position', async () => {
+    const { rows } = await readBook(
+      parseSchema(readyRules('nostro')),
+      await openSource('examples/statements/owner.sta'),
+    );
+    expect(new Set(rows.map(({ entry }) => entry)).size).toBe(5);
+  });
+
   it('takes the given counterparty only if the source names none', async () => {
     const schema = schemaWith({ with: { type: 'string' } }, { counterparty: 'with' });
     const named = async (text: string, dialect = {}) =>
-      (await readBook(schema, await open(text, dialect), { counterparty: 'south' })).rows[0]![0];
+      (await readBook(schema, await open(text, dialect), { counterparty: 'south' })).rows[0]!.counterparty;
     expect(await named('amount\n1\n')).toBe('south');
     expect(await named('With,amount\neast,1\n')).toBe('east');
     expect(await named('amount\n1\n', { constants: { with: 'west' } })).toBe('west');

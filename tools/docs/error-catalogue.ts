@@ -342,7 +342,6 @@ const VERIFYING: Area = {
     SEAL_COMMIT_INVALID: DISTRUST_SEAL,
     SEAL_RESULT_INVALID: DISTRUST_SEAL,
     SEAL_EVIDENCE_INVALID: DISTRUST_SEAL,
-    SEAL_PERIOD_INVALID: DISTRUST_SEAL,
     SEALED_EPOCH_INVALID:
       'Apply the epochs in order, without a gap. If you did, get this epoch from another bank.',
     EVIDENCE_INVALID:
@@ -358,8 +357,10 @@ const VERIFYING: Area = {
       'Check the spelling of `--key`. To [prove the absence](../guides/receipts.md#prove-that-a-key-is-absent), add `--absent`, or `absence` in a program.',
     RECEIPT_NEEDS_TRANSCRIPT:
       'Pass `--node node.json` to ask your running node, or `--oprf-from` with an earlier receipt for the key.',
-    RECEIPT_RESULT_UNSIGNED: DISTRUST,
-    RECEIPT_RESULT_UNCONFIRMED: DISTRUST,
+    RESULT_WRONG_CONSORTIUM:
+      'Pass the first manifest with `--successors`, or the manifest that the result names.',
+    RESULT_UNSIGNED: DISTRUST,
+    RESULT_BALANCE_INVALID: DISTRUST,
     RECEIPT_MATCH_NOT_IN_RESULT: DISTRUST,
     PROOFS_FILE_INVALID: {
       cause: "A period's `proofs.jsonl` is damaged, or is not such a file.",
@@ -440,16 +441,13 @@ const PROOFS: Area = {
 const MATCHING: Area = {
   title: 'Matching',
   codes: {
-    MATCHING_SETUP:
-      'Use a schema with `matching` and at least two banks. Give three or more banks a replicated log.',
-    MATCHING_MANIFEST_CHANGED:
-      'Create a new consortium with a new state folder, and export only the unmatched rows to it.',
-    MATCHING_RECORDS_LOST:
-      'Mount the current `state/matching`; an older copy is not safe. If it is gone, create a new consortium, and export only the unmatched rows to it.',
-    OPEN_ITEMS_INVALID:
-      'If two rows have one id, correct the export. Otherwise, check that `state/matching` is the current and complete folder of this bank and schema.',
+    BOOK_INVALID: 'Correct the export, or use the state folder of this bank.',
+    EXPORT_UNCONFIRMED:
+      'Check that the export is complete. Then give its digest to `concordat node confirm`, or to `concordat match --confirm`.',
   },
 };
+
+const RESTART_PAIR = 'Approve `concordat breaks restart` at both banks, and read complete exports.';
 
 const PAIRS: Area = {
   title: 'Pairs that were not confirmed',
@@ -457,20 +455,22 @@ const PAIRS: Area = {
   isNeverThrown: true,
   codes: {
     PAIR_OWN_ROWS_TOO_LARGE:
-      'Each bank may offer 2^20 open rows of 128 MiB in all, and a smaller export does not close any. Close rows with `concordat breaks write-off`, or create a new consortium and export the unmatched rows to it over several periods.',
+      'Each bank may offer 2^20 open rows of 128 MiB in all. Cancel some with a smaller full export, and add them again over several periods.',
     PAIR_OFFER_TOO_LARGE:
       'Give both banks the same `limits` in a host of your own. Nodes have the same limits, so there the counterparty is faulty.',
     PAIR_SURPLUS_TOO_LARGE:
       'Check that your own export is complete. If the counterparty really has so many more rows, raise `maxSurplusRows`.',
     PAIR_MALFORMED: SUSPECT_COUNTERPARTY,
-    PAIR_SIGNATURE_INVALID: SUSPECT_COUNTERPARTY,
     PAIR_ROWS_CHANGED: SUSPECT_COUNTERPARTY,
     PAIR_RESULT_DIFFERS: SUSPECT_COUNTERPARTY,
-    PAIR_COUNTERPARTY_BEHIND:
-      'Ask its operator to check that the node runs on its current `state/matching`, not on a backup.',
-    PAIR_BEHIND_COUNTERPARTY:
-      'Check that your node runs on its current `state/matching`, not on a backup. If it does, the counterparty is faulty.',
-    PAIR_RECORDS_DIFFER: 'Finish the period with the version and the `state/matching` with which it began.',
+    PAIR_NO_ANSWER: 'Ask its operator to check the node and its export. One period catches up.',
+    PAIR_STALLED: 'Check the link. For very large books, raise `delta`.',
+    PAIR_SIGNATURE_AWAITED:
+      'Wait until the counterparty is back. If it has lost its state, restart the pair.',
+    PAIR_MANIFEST_DIFFERS: 'Wait until both banks have moved to the successor.',
+    PAIR_COUNTERPARTY_BEHIND: RESTART_PAIR,
+    PAIR_BEHIND_COUNTERPARTY: RESTART_PAIR,
+    PAIR_RESTART_NEEDED: RESTART_PAIR,
     EXCHANGE_FAILED: {
       cause: 'The exchange of rows failed. The pair reports this as `PAIR_ROWS_CHANGED` or `PAIR_MALFORMED`.',
       remedy: SUSPECT_COUNTERPARTY,
@@ -622,8 +622,8 @@ const LOGGED: Area = {
       cause: 'A peer sent a malformed status about the start of an epoch.',
       remedy: SAME_VERSION,
     },
-    REQUEST_MALFORMED: {
-      cause: 'A peer sent a malformed request for a period of matching.',
+    CONSENT_MALFORMED: {
+      cause: 'A peer sent a malformed consent to a manifest for matching.',
       remedy: SAME_VERSION,
     },
     RECONFIGURATION_TOO_LONG: {

@@ -19,7 +19,7 @@ export type DocumentError =
         | 'manifest'
         | 'seal'
         | 'decision'
-        | 'period-seal'
+        | 'pair-result'
         | 'match-receipt'
         | 'reconfiguration';
       readonly reason: string;
@@ -27,7 +27,7 @@ export type DocumentError =
   /** A member of the summary disagrees with the canonical bytes. */
   | {
       readonly code: 'DOCUMENT_SUMMARY_MISMATCH';
-      readonly document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt';
+      readonly document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt';
       readonly field: string;
     };
 
@@ -166,7 +166,7 @@ export function formatProblem(document: string, json: unknown): string | null {
 
 /** Checks a document's format and version, and returns its canonical bytes. */
 export function canonicalBytes(
-  document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt',
+  document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt',
   json: unknown,
 ): Uint8Array {
   const malformed = (reason: string): never => {
@@ -189,7 +189,7 @@ export function canonicalBytes(
  * member would mislead.
  */
 export function expectSummary(
-  document: 'manifest' | 'seal' | 'decision' | 'period-seal' | 'match-receipt',
+  document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt',
   json: unknown,
   expected: object,
 ): void {

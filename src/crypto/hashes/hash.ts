@@ -235,13 +235,11 @@ export const HASH_DOMAINS = [
   'partition',
   /** The root of a seal over all partitions: each one's consortium and link to its next epoch, in order. */
   'partitions',
-  /** A signed statement of matching: version, consortium, type, period and body. */
-  'matching-statement',
-  /** A bank's seed for one pair. Keyed with its vault key, over consortium, period, counterparty and input. */
+  /** A bank's seed for one pair. Keyed with its vault key, over its incarnation, the counterparty and its announcement. */
   'pair-seed',
-  /** The secret of a pair in one period: consortium, period and both seeds. */
+  /** The secret of a pair in one attempt: both seeds. */
   'pair-secret',
-  /** A manual match or a reversal: its canonical bytes. */
+  /** A manual match: its canonical bytes. */
   'pair-manual',
   /**
    * Four parts: the key of a pair result's body, from the pair's secret, both roots and the manual actions. Two: a salt
@@ -250,10 +248,14 @@ export const HASH_DOMAINS = [
   'pair-body',
   /** A pair result without its signatures. */
   'pair-result',
+  /** The agreed balance of a pair result: its salt, and the totals. */
+  'pair-balance',
+  /** The matches that a pair result withdraws: the key of its body, and their names. */
+  'pair-withdrawals',
   /** The identifier of a match in a receipt: the digest of its pair result, and its position in the body. */
   'match-id',
-  /** The text of a bank's row or export, by which its open items recognise it. It never leaves the bank. */
-  'open-item',
+  /** The rows of a bank's export, by which its book recognises it. It never leaves the bank. */
+  'book-export',
   /** A bank's commitment to its rows for one pair: its seed, the number of rows and their canonical bytes. */
   'pair-rows',
   /** The keys of a row exchange: the seeds of the first and the second bank, and a label. */

@@ -9,8 +9,7 @@
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { otherSide, sharedRow } from './rows.js';
-import type { PairOutcome, SharedRow } from './types.js';
+import type { SharedRow } from './types.js';
 
 /** The oldest age in days of each band of open items. One more band holds the items that are older still. */
 export const AGE_BANDS = [7, 30, 90] as const;
@@ -112,26 +111,6 @@ export function addReconciled(
   });
 }
 
-/** Divides the rows of a pair result into reconciled and open ones, in this bank's orientation. */
-export function divideRows(
-  rules: MatchingRules,
-  { side, rows, ownRows, matches }: PairOutcome,
-): Record<'reconciled' | 'open', OursAndTheirs<SharedRow[]>> {
-  const other = otherSide(side);
-  const divided = {
-    reconciled: { ours: [] as SharedRow[], theirs: [] as SharedRow[] },
-    open: { ours: [] as SharedRow[], theirs: [] as SharedRow[] },
-  };
-  const add = (to: keyof typeof divided, indexes: (typeof matches)['unpaired']): void => {
-    for (const index of indexes[side]) divided[to].ours.push(ownRows[index]!.values);
-    for (const index of indexes[other]) divided[to].theirs.push(sharedRow(rules, rows[other][index]!, side));
-  };
-  for (const match of matches.matches) add(match.kind === 'with-differences' ? 'open' : 'reconciled', match);
-  add('open', matches.ambiguous);
-  add('open', matches.unpaired);
-  return divided;
-}
-
 /**
  * Returns the proof for each account and currency of a pair, sorted by these.
  * @param today the day, since 1970-01-01, on which ages are taken
@@ -159,10 +138,4 @@ export function proveBalances(
       ),
     };
   });
-}
-
-/** Returns the proofs of a pair that has had only this one period. `OpenItems` carries them over many. */
-export function balanceProofs(rules: MatchingRules, outcome: PairOutcome, today: bigint): BalanceProof[] {
-  const { reconciled, open } = divideRows(rules, outcome);
-  return proveBalances(rules, addReconciled(rules, [], reconciled), open, today);
 }

@@ -60,3 +60,80 @@ export function canonicalRows<Booked extends Pick<BookRow, 'values'>>(
   const { order } = sortRows(shared, rules.shared);
   return { shared: shared.map((_, at) => shared[order[at]!]!), own: rows.map((_, at) => rows[order[at]!]!) };
 }
+
+/** Puts one thing of the bank on `side`, and one of the other bank, in their places. */
+export const bothSides = <T>(side: Side, ours: T, theirs: T): BothSides<T> =>
+  side === 'first' ? { first: ours, second: theirs } : { first: theirs, second: ours };
+
+/** Returns a text that two rows of one schema share only if they are equal. */
+export const rowText = (row: readonly Value[]): string =>
+  JSON.stringify(row.map((value) => (typeof value === 'bigint' ? String(value) : value)));
+
+/** Returns a text that identifies the rows of a match, whatever their order. */
+export const contentsOf = (rows: BothSides<readonly SharedRow[]>): string =>
+  JSON.stringify(SIDES.map((side) => rows[side].map(rowText).sort()));
+
+/** Returns rows in a bank's own orientation as a manual match names them: shared, and in canonical order. */
+export function actionRows(
+  rules: MatchingRules,
+  side: Side,
+  { ours, theirs }: { readonly ours: readonly BookRow[]; readonly theirs: readonly SharedRow[] },
+): BothSides<SharedRow[]> {
+  const shared = (rows: readonly SharedRow[]) =>
+    rows.map((row) => sharedRow(rules, row, side)).sort(compareRows);
+  return bothSides(side, shared(ours.map(({ values }) => values)), shared(theirs));
+}
+
+/** Finds rows by their contents in two lists that are in canonical order. */
+export class RowLocator {
+  /** The indexes of the rows that were taken. */
+  readonly taken: BothSides<number[]> = { first: [], second: [] };
+  /** The number of rows that were taken from each run of equal rows, by the index at which it starts. */
+  readonly #counts = { first: new Map<number, number>(), second: new Map<number, number>() };
+
+  constructor(private readonly rows: BothSides<readonly SharedRow[]>) {}
+
+  hasAny(wanted: BothSides<readonly SharedRow[]>): boolean {
+    return SIDES.some((side) => wanted[side].some((row) => this.#isAt(side, this.#startOf(side, row), row)));
+  }
+
+  /** Returns whether all these rows are there, each as often as it is wanted, and not taken. */
+  hasAll(wanted: BothSides<readonly SharedRow[]>): boolean {
+    return SIDES.every((side) => {
+      const counts = new Map<number, number>();
+      return wanted[side].every((row) => {
+        const start = this.#startOf(side, row);
+        const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
+        counts.set(start, before + 1);
+        return this.#isAt(side, start + before, row);
+      });
+    });
+  }
+
+  /** Takes all these rows or none, and returns which. */
+  take(wanted: BothSides<readonly SharedRow[]>): boolean {
+    if (!this.hasAll(wanted)) return false;
+    for (const side of SIDES)
+      for (const row of wanted[side]) {
+        const start = this.#startOf(side, row);
+        const before = this.#counts[side].get(start) ?? 0;
+        this.#counts[side].set(start, before + 1);
+        this.taken[side].push(start + before);
+      }
+    return true;
+  }
+
+  #isAt(side: Side, index: number, row: SharedRow): boolean {
+    return index < this.rows[side].length && compareRows(this.rows[side][index]!, row) === 0;
+  }
+
+  #startOf(side: Side, row: SharedRow): number {
+    let low = 0;
+    for (let high = this.rows[side].length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (compareRows(this.rows[side][middle]!, row) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

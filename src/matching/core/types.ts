@@ -6,6 +6,7 @@
  */
 
 import type { Value } from '../../data/schema/value.js';
+import type { ReconciledTotal } from './balance-proof.js';
 
 /**
  * One of a party's rows for {@link simulateMatching}, as the party has booked it.
@@ -20,6 +21,8 @@ export interface BookRow {
   readonly counterparty: string;
   /** The values of all fields, in the order of the schema. */
   readonly values: readonly Value[];
+  /** The line of the export in which the row was last read, if it came from a file. */
+  readonly line?: number | undefined;
 }
 
 /** A row as the other party sees it: the values in the order of the schema, with null in each field that is not shared. */
@@ -65,38 +68,86 @@ export interface IndexedMatch extends BothSides<readonly number[]> {
   readonly differences: readonly number[];
 }
 
+/** Open rows that may belong together, for a person to confirm. A row is in at most one proposal. */
+export interface IndexedProposal extends BothSides<readonly number[]> {
+  /** The index of the pass that paired the rows, or null if the search for near misses did. */
+  readonly pass: number | null;
+  /** `MatchProposal` has all but `worse`: a row's withdrawn match was better than this one. */
+  readonly reason: 'pass' | 'worse' | 'typo' | 'same-amount' | 'sum';
+  /** The shared fields in which the rows differ, ascending. Amounts are compared in total. */
+  readonly differences: readonly number[];
+}
+
 /** The matcher's result for one pair. Every row is in exactly one match, or is ambiguous, or is unpaired. */
 export interface PairMatches {
   /** The matches, in an order that depends only on the contents of the rows. */
   readonly matches: readonly IndexedMatch[];
   /** The rows that tied between unequal candidates, and those candidates. */
   readonly ambiguous: BothSides<readonly number[]>;
-  /** The rows for which no pass found a partner. */
+  /** All other rows. */
   readonly unpaired: BothSides<readonly number[]>;
+  /** The proposals among the ambiguous and the unpaired rows. They are not signed. */
+  readonly proposals: readonly IndexedProposal[];
+  /** False if the search for near misses used up its steps. */
+  readonly hasAllProposals: boolean;
 }
 
 /**
- * A manual match, or the reversal of one, that a maker and a checker at one bank have approved. It takes effect in
- * the first confirmed pair result for which both banks offer it. Rows are named by their contents, because neither
- * bank knows the other's ids.
+ * A match that people at one bank have approved. It takes effect in the first result for which both banks offer it. Rows
+ * are named by their contents, because neither bank knows the other's ids.
  */
-export interface ManualAction extends BothSides<readonly SharedRow[]> {
-  /** Whether the rows are matched, or an earlier manual match of them is reversed. */
-  readonly type: 'match' | 'reversal';
+export type ManualMatch = BothSides<readonly SharedRow[]>;
+
+/** The name of a match within its pair: the period of its result, and its place among that result's leaves. */
+export interface MatchName {
+  readonly period: number;
+  readonly leaf: number;
+}
+
+/** A bank's request to dissolve a standing match, because a row has changed or, with `byHand`, a person has said so. */
+export interface Withdrawal extends MatchName {
+  readonly byHand: boolean;
+}
+
+/** A withdrawn match, with its rows. */
+export interface DissolvedMatch extends Withdrawal, ManualMatch, Pick<IndexedMatch, 'kind' | 'pass'> {
+  /** The banks that have asked for the withdrawal. */
+  readonly by: 'us' | 'them' | 'both';
+}
+
+/** The terms that both banks have announced for a period. */
+export interface PeriodTerms {
+  readonly withdrawals: BothSides<readonly Withdrawal[]>;
+  /** The later of their days, on which the ages of matches are taken. */
+  readonly latestDay: number;
+  readonly isRestart: boolean;
 }
 
 /** A bank's input for one counterparty in one period. */
 export interface PairInput {
-  /** The open rows. */
+  /** The open rows, and those that the withdrawals free, oldest first. */
   readonly rows: readonly BookRow[];
-  /** The manual actions that this bank has approved, and that have not yet taken effect. */
-  readonly manual: readonly ManualAction[];
+  /** The manual matches that this bank has approved, and that have not yet taken effect. */
+  readonly manual: readonly ManualMatch[];
+  /** The matches that the period withdraws. A restart lists none, and dissolves all. */
+  readonly withdrawn: readonly DissolvedMatch[];
+  /** The counterparty's withdrawals that wait for this bank's consent, because their matches are old. */
+  readonly requested: readonly MatchName[];
+  /** The number of withdrawals that name no standing match, and are ignored. */
+  readonly unknown: number;
+  /** The withdrawn matches, of this period or earlier ones, that still restrict how their rows may match. */
+  readonly dissolved: readonly DissolvedMatch[];
+  /** The agreed balance of the matches that stand. In it, `ours` is the first bank's total and `theirs` the second's. */
+  readonly agreed: readonly ReconciledTotal[];
 }
 
-/** The details of a pair result, as one of its two banks has them. */
-export interface PairOutcome {
-  /** The number of the period, from 1. */
+/** The details of a pair result, as one of its two banks has them. `dissolved` and `agreed` are those after it. */
+export interface PairOutcome extends Omit<PairInput, 'rows' | 'manual'> {
+  /** The number of the pair's period, from 1. */
   readonly period: number;
+  /** The day of the result, since 1970-01-01. */
+  readonly day: number;
+  readonly isRestart: boolean;
   /** The name of the other bank. */
   readonly counterparty: string;
   /** The side of this bank. */
@@ -107,6 +158,6 @@ export interface PairOutcome {
   readonly ownRows: readonly BookRow[];
   /** The matcher's result, whose indexes refer to `rows`. */
   readonly matches: PairMatches;
-  /** The manual actions that both banks offered, and that took effect. */
-  readonly manual: readonly ManualAction[];
+  /** The manual matches that both banks offered, and that took effect. */
+  readonly manual: readonly ManualMatch[];
 }

@@ -4,13 +4,14 @@ import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
+import { matchingRules } from '../../data/schema/matching/compile.js';
+import { type Consortium, createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { Random } from '../../protocol/local/random.js';
 import { networkPreset } from '../../sim/network/presets.js';
-import { confirmedPeers, periodSealDocument } from '../core/period/seal.js';
-import type { BookRow } from '../core/types.js';
-import type { Bookkeeper } from './matching-node.js';
+import { Book } from '../core/book/book.js';
+import { unreportedResults } from '../core/pair/chain.js';
+import { pairResultDocument } from '../core/pair/document.js';
 import { MatchingSimulation } from './simulation.js';
 import {
   MATCHING_ADVERSARIES,
@@ -19,15 +20,14 @@ import {
   type SimulateMatchingOptions,
 } from './types.js';
 
-const PERIOD = 1;
 /** The number of events between two reports of progress. */
 const PROGRESS_EVERY = 1000;
-/** The time that Byzantine parties get to learn the seal after the honest ones, in Δ. */
+/** The time that Byzantine parties get to finish after the honest ones, in Δ. */
 const STRAGGLER_DELTAS = 20;
 
 /**
- * Runs one period of bilateral matching among parties in this process, with real keys and signatures and the real
- * replicated log, on a simulated network. With more than f Byzantine parties, the period may not end.
+ * Runs one period of bilateral matching for each pair of parties in this process, with real keys and signatures, on a
+ * simulated network. Any number of parties may be Byzantine: each costs only its own pairs.
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, or a schema error if the schema has no `matching`
  * @example
  * ```ts
@@ -51,38 +51,6 @@ const STRAGGLER_DELTAS = 20;
  * @experimental
  */
 export async function simulateMatching(options: SimulateMatchingOptions): Promise<SimulatedMatching> {
-  const simulation = await createSimulation(options);
-  const { honest, nodes, ends, checker, world } = simulation;
-  const { manifest } = simulation.options.consortium;
-  const pairs = (manifest.size * (manifest.size - 1)) / 2;
-  let events = 0;
-  for (const bank of nodes.keys()) simulation.allow(bank, PERIOD);
-  const agreement = simulation.runUntil(() => {
-    if (++events % PROGRESS_EVERY === 0) options.onProgress?.({ done: countCompleted(simulation), pairs });
-    return simulation.hasEnded(PERIOD);
-  });
-  simulation.runUntil(() => simulation.hasEnded(PERIOD, [...nodes.keys()]), STRAGGLER_DELTAS);
-  checker.expectConfirmed(PERIOD, honest);
-
-  const seal = ends[honest[0]!]!.get(PERIOD)?.seal ?? null;
-  const confirmed = seal ? manifest.banks.flatMap((_, bank) => confirmedPeers(seal, bank)).length / 2 : 0;
-  const violations = [...checker.violations];
-  return {
-    manifest,
-    agreement: agreement && seal !== null && !violations.some((each) => each.startsWith('agreement')),
-    seal: seal && periodSealDocument(manifest, seal),
-    parties: manifest.banks.map(({ id: name }, bank) => {
-      const end = ends[bank]!.get(PERIOD) ?? null;
-      const outcomes = end?.confirmed.map(({ outcome }) => outcome) ?? [];
-      return { name, adversary: options.adversaries?.get(name) ?? null, outcomes, end };
-    }),
-    pairs: { confirmed, unconfirmed: pairs - confirmed },
-    violations,
-    traffic: world.traffic,
-  };
-}
-
-async function createSimulation(options: SimulateMatchingOptions): Promise<MatchingSimulation> {
   expectKnownOptions(options, {
     schema: true,
     books: true,
@@ -92,10 +60,85 @@ async function createSimulation(options: SimulateMatchingOptions): Promise<Match
     seed: true,
     onProgress: true,
   });
-  const { schema, books, seed } = options;
-  if (!(books instanceof Map) || books.size < 2 || books.size > MAX_BANKS)
+  if (!(options.books instanceof Map)) optionError('books', 'is not a map with the rows of each party');
+  const books = [...options.books].map(([name, rows]) => {
+    const book = new Book(matchingRules(options.schema), name);
+    book.import({ kind: 'full', rows, digest: '', day: 0 });
+    return book;
+  });
+  return matchBooks(books, 0, options);
+}
+
+/** The options of {@link matchBooks}. */
+export interface RunOptions extends Omit<SimulateMatchingOptions, 'books'> {
+  /** The manifest and the keys, with the parties in the order of the books. By default each run has new ones. */
+  readonly consortium?: Consortium;
+}
+
+/** Runs the next period of each pair of these books, and returns all results that are not yet reported. */
+export async function matchBooks(
+  books: readonly Book[],
+  day: number,
+  options: RunOptions,
+): Promise<SimulatedMatching> {
+  return resultsOf(await runPeriod(books, day, options), options);
+}
+
+/** Runs the next period of each pair. Under a new manifest the chains go on as they do after a rotation of keys. */
+export async function runPeriod(
+  books: readonly Book[],
+  day: number,
+  options: RunOptions,
+): Promise<MatchingSimulation> {
+  const simulation = await createSimulation(books, options);
+  const { nodes } = simulation;
+  const pairs = (books.length * (books.length - 1)) / 2;
+  let events = 0;
+  for (const bank of nodes.keys()) simulation.onReading(bank, day);
+  simulation.runUntil(() => {
+    if (++events % PROGRESS_EVERY === 0) options.onProgress?.({ done: countConfirmed(simulation), pairs });
+    return simulation.isDone;
+  });
+  simulation.runUntil(() => [...nodes.values()].every(({ isDone }) => isDone), STRAGGLER_DELTAS);
+  return simulation;
+}
+
+/** Collects the results after {@link runPeriod}. */
+export function resultsOf(
+  simulation: MatchingSimulation,
+  options: Pick<RunOptions, 'adversaries'> = {},
+): SimulatedMatching {
+  const { nodes, world } = simulation;
+  const { books, consortium } = simulation.options;
+  const { manifest } = consortium;
+  const pairs = (books.length * (books.length - 1)) / 2;
+  const violations = simulation.checkHonestPairs();
+  const confirmed = countConfirmed(simulation);
+  return {
+    manifest,
+    agreement: violations.length === 0,
+    parties: books.map((book, bank) => {
+      const coSigned = unreportedResults(book);
+      return {
+        name: book.bank,
+        adversary: options.adversaries?.get(book.bank) ?? null,
+        results: coSigned.map((pair) => pairResultDocument(book.rules, pair)),
+        book,
+        coSigned,
+        statuses: nodes.get(bank)?.bank.pairs ?? [],
+      };
+    }),
+    pairs: { confirmed, unconfirmed: pairs - confirmed },
+    violations,
+    traffic: world.traffic,
+  };
+}
+
+async function createSimulation(books: readonly Book[], options: RunOptions): Promise<MatchingSimulation> {
+  const { schema, seed } = options;
+  if (books.length < 2 || books.length > MAX_BANKS)
     optionError('books', `is not a map with the rows of 2 to ${MAX_BANKS} parties`);
-  const ids: string[] = [...books.keys()];
+  const ids = books.map(({ bank }) => bank);
   const byzantine = byzantineParties(options, ids);
   const faults = options.faults ?? maxFaults(ids.length);
   expectTolerance(ids.length, faults);
@@ -103,24 +146,25 @@ async function createSimulation(options: SimulateMatchingOptions): Promise<Match
   const network = networkPreset(options.network ?? 'synchronous', { banks: ids.length });
   const suite = memoisedSuite(await loadSuite());
   const random = new Random(seed ?? freshBytes());
-  const consortium = createConsortium({
-    name: schema.name,
-    ids,
-    faults,
-    schema,
-    suite,
-    random: random.fork('consortium'),
-    parameters: { delta: network.deltaMs },
-    // The seeded generator is predictable, so an unseeded run must not derive its keys, and with them its salts, from it.
-    keys: seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined,
-  });
-  const bookkeepers = [...books.values()].map(singlePeriodBookkeeper);
-  return new MatchingSimulation({ consortium, suite, network, random, bookkeepers, byzantine });
+  const consortium =
+    options.consortium ??
+    createConsortium({
+      name: schema.name,
+      ids,
+      faults,
+      schema,
+      suite,
+      random: random.fork('consortium'),
+      parameters: { delta: network.deltaMs },
+      // The seeded generator is predictable, so an unseeded run must not derive its keys, and with them its salts, from it.
+      keys: seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined,
+    });
+  return new MatchingSimulation({ consortium, suite, network, random, books, byzantine });
 }
 
 /** Returns the strategy of each Byzantine party, by its index. */
 function byzantineParties(
-  { adversaries = new Map() }: SimulateMatchingOptions,
+  { adversaries = new Map() }: RunOptions,
   ids: readonly string[],
 ): Map<number, MatchingAdversary> {
   for (const [party, adversary] of adversaries) {
@@ -131,19 +175,15 @@ function byzantineParties(
   return new Map([...adversaries].map(([party, adversary]) => [ids.indexOf(party), adversary]));
 }
 
-/** Offers all rows, and carries nothing over. */
-function singlePeriodBookkeeper(rows: readonly BookRow[]): Bookkeeper {
-  const pairs = new Map<string, { rows: BookRow[]; manual: [] }>();
-  for (const row of rows)
-    if (!pairs.get(row.counterparty)?.rows.push(row))
-      pairs.set(row.counterparty, { rows: [row], manual: [] });
-  return { offer: () => pairs, store: () => {} };
-}
-
-/** Returns the number of pairs with a co-signed result. One that only one party has counts half. */
-function countCompleted({ nodes, ends }: MatchingSimulation): number {
-  let halves = 0;
-  for (const [bank, node] of nodes)
-    halves += (ends[bank]!.get(PERIOD)?.confirmed ?? node.status.completed).length;
-  return Math.floor(halves / 2);
+/** Returns the number of pairs whose two banks both have a result for their reading. */
+function countConfirmed({ nodes, options }: MatchingSimulation): number {
+  const partners = new Map<string, Set<string>>();
+  let count = 0;
+  for (const [index, node] of nodes) {
+    const { bank } = options.books[index]!;
+    const names = node.bank.pairs.flatMap(({ counterparty, problem }) => (problem ? [] : counterparty));
+    count += names.filter((name) => partners.get(name)?.has(bank)).length;
+    partners.set(bank, new Set(names));
+  }
+  return count;
 }

@@ -1,23 +1,20 @@
-/**
- * Bilateral matching on a simulated network. Each party runs the real `MatchingBank` and replicated log in a
- * `MatchingNode`. A Byzantine party runs them too, behind a strategy from `adversaries.ts`, and `checker.ts` watches
- * the honest ones.
- */
+/** Bilateral matching on a simulated network. Each party runs the real `MatchingBank` in the common host. */
 
 import type { Suite } from '../../consortium/signing/suite.js';
+import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { Random } from '../../protocol/local/random.js';
-import { paceOf } from '../../replication/core/setup.js';
 import type { CrashPoint } from '../../sim/hosts/process.js';
 import type { NetworkModel } from '../../sim/network/network.js';
 import type { TraceEvent } from '../../sim/network/trace.js';
 import { SILENT_NODE, World } from '../../sim/network/world.js';
-import type { PeriodEnd } from '../core/period/types.js';
+import type { Book } from '../core/book/book.js';
+import { chainsIn } from '../core/pair/chain.js';
+import { readPairMessage } from '../core/pair/messages.js';
+import { pairResultDigest } from '../core/pair/result.js';
 import { createStrategy, type Strategy } from './adversaries.js';
-import { MatchingChecker } from './checker.js';
-import { type Bookkeeper, MatchingNode, type StepFilter } from './matching-node.js';
+import { MatchingNode, type StepFilter } from './matching-node.js';
 import type { MatchingAdversary } from './types.js';
-import { Wire } from './wire.js';
 
 /** The options of a {@link MatchingSimulation}. Banks are named by their index in the manifest. */
 export interface MatchingSimulationOptions {
@@ -25,12 +22,10 @@ export interface MatchingSimulationOptions {
   readonly suite: Suite;
   readonly network: NetworkModel;
   readonly random: Random;
-  readonly bookkeepers: readonly Bookkeeper[];
+  readonly books: readonly Book[];
   readonly byzantine: ReadonlyMap<number, MatchingAdversary>;
-  /** Returns whether a Byzantine bank attacks in a period. By default it attacks in all. */
-  readonly attacks?: (bank: number, period: number) => boolean;
-  /** The factor on the log's timeouts and heartbeats. Default: 1. */
-  readonly logSlowdown?: number;
+  /** Returns whether the Byzantine banks attack now. By default they always do. */
+  readonly attacks?: () => boolean;
   readonly crashes?: readonly CrashPoint[];
   readonly mayCrash?: () => boolean;
   /** Returns an observer of an honest bank's steps. */
@@ -38,35 +33,34 @@ export interface MatchingSimulationOptions {
   readonly onTrace?: (event: TraceEvent) => void;
 }
 
-/** The time in which a period must end on a timely network, in Δ. The protocol's deadline is 650Δ. */
+/** The time in which a bank must be done with a reading on a timely network, in Δ: three attempts, and some more. */
 const PATIENCE = 3000;
 
-/** A consortium that matches period after period. */
+/** Returns the kind under which a message's bytes are counted. */
+function labelOf(bytes: Uint8Array): string {
+  const message = readPairMessage(bytes);
+  if (message?.type !== 'numbered') return message?.type ?? 'malformed';
+  return ['commitment', 'seed'][message.index] ?? 'exchange';
+}
+
+/** A consortium that matches day after day. */
 export class MatchingSimulation {
   readonly world: World;
-  readonly checker: MatchingChecker;
-  readonly wire: Wire;
   /** The hosts of all banks but the silent ones. */
   readonly nodes = new Map<number, MatchingNode>();
   readonly strategies = new Map<number, Strategy>();
   readonly honest: readonly number[];
-  /** The periods that each bank has ended, by their number. */
-  readonly ends: readonly Map<number, PeriodEnd>[];
 
   constructor(readonly options: MatchingSimulationOptions) {
-    const { consortium, byzantine, network, random, onTrace } = options;
-    const names = consortium.manifest.banks.map(({ id }) => id);
-    this.checker = new MatchingChecker(names);
-    this.wire = new Wire(names.length);
-    this.honest = [...names.keys()].filter((bank) => !byzantine.has(bank));
-    this.ends = names.map(() => new Map());
-    for (const bank of names.keys())
+    const { books, byzantine, network, random, onTrace } = options;
+    this.honest = [...books.keys()].filter((bank) => !byzantine.has(bank));
+    for (const bank of books.keys())
       if (byzantine.get(bank) !== 'silent') this.nodes.set(bank, this.#createNode(bank));
     this.world = new World({
-      nodes: names.map((_, bank) => this.nodes.get(bank) ?? SILENT_NODE),
+      nodes: books.map((_, bank) => this.nodes.get(bank) ?? SILENT_NODE),
       network,
       random: random.fork('network'),
-      label: (framed) => this.wire.label(framed),
+      label: labelOf,
       ...(onTrace && { onTrace }),
     });
   }
@@ -75,58 +69,42 @@ export class MatchingSimulation {
     const {
       consortium,
       suite,
-      logSlowdown = 1,
-      bookkeepers,
+      books,
       byzantine,
       crashes = [],
-      attacks,
+      mayCrash,
+      attacks = () => true,
+      observe,
     } = this.options;
     const random = this.options.random.fork(`bank/${index}`);
-    const { manifest, secrets } = consortium;
+    const book = books[index]!;
     const adversary = byzantine.get(index);
     if (adversary && adversary !== 'silent') {
-      const strategy = createStrategy(adversary, {
-        signer: { manifest, suite, index, secrets: secrets[index]! },
-        wire: this.wire,
-        random: random.fork('strategy'),
-        attacks: (period) => attacks?.(index, period) ?? true,
-      });
-      this.strategies.set(index, strategy);
+      const names = books.map(({ bank }) => bank);
+      const reopen = () => this.nodes.get(index)!.reopen();
+      this.strategies.set(
+        index,
+        createStrategy(adversary, { names, book, random: random.fork('strategy'), attacks, reopen }),
+      );
     }
-    const checker = adversary ? null : this.checker;
-    const bookkeeper: Bookkeeper = {
-      offer: (period) => {
-        const pairs = bookkeepers[index]!.offer(period);
-        checker?.onOffer(index, period, pairs);
-        return pairs;
-      },
-      store: (end) => {
-        checker?.onEnd(index, end);
-        this.ends[index]!.set(end.period, end);
-        bookkeepers[index]!.store(end);
-      },
-    };
     return new MatchingNode({
-      bank: { manifest, suite, index, secrets: secrets[index]! },
-      logPace: logSlowdown * paceOf(manifest),
-      bookkeeper,
-      filter: this.strategies.get(index) ??
-        this.options.observe?.(index) ?? { step: (_, effects) => effects },
+      bank: { manifest: consortium.manifest, suite, secrets: consortium.secrets[index]!, book },
+      filter: this.strategies.get(index)?.filter ?? observe?.(index) ?? ((_, step) => step()),
       random,
       crashes: crashes.filter(({ bank }) => bank === index),
-      mayCrash: this.options.mayCrash ?? (() => true),
+      mayCrash,
     });
   }
 
-  /** Lets a bank begin all periods up to this one. */
-  allow(bank: number, period: number): void {
+  /** Tells a bank that its book has changed. */
+  onReading(bank: number, day: number): void {
     const node = this.nodes.get(bank);
-    if (node) this.world.inject(bank, node.allow(period));
+    if (node) this.world.inject(bank, node.onReading(day));
   }
 
-  /** Returns whether all these banks have ended a period. */
-  hasEnded(period: number, banks = this.honest): boolean {
-    return banks.every((bank) => this.ends[bank]!.has(period));
+  /** Whether all honest banks are done with their latest readings. */
+  get isDone(): boolean {
+    return this.honest.every((bank) => this.nodes.get(bank)!.isDone);
   }
 
   /** Runs until a condition holds, for at most this many Δ. Returns whether it holds. */
@@ -136,5 +114,28 @@ export class MatchingSimulation {
     // A world's clock stops at its last event, so an empty one moves it to the end.
     world.after(ms, () => {});
     return world.run({ until, maxTimeMs: world.now + ms, maxEvents: Number.MAX_SAFE_INTEGER }) === 'done';
+  }
+
+  /**
+   * Requires that every pair of honest banks has a result for their latest readings, and the same one at both.
+   * @returns one message for each violation, which starts with the name of the guarantee and a colon
+   */
+  checkHonestPairs(): string[] {
+    const books = new Map(
+      this.honest.map((bank) => this.options.books[bank]!).map((book) => [book.bank, book]),
+    );
+    const lastOf = (bank: string, counterparty: string): Uint8Array | null => {
+      const last = chainsIn(books.get(bank)!.store).get(counterparty)?.last;
+      return last ? pairResultDigest(last.result) : null;
+    };
+    return this.honest.flatMap((index) => {
+      const { bank } = this.options.books[index]!;
+      return this.nodes.get(index)!.bank.pairs.flatMap(({ counterparty, problem }) => {
+        if (!books.has(counterparty)) return [];
+        if (problem) return `liveness: ${bank} has no result with ${counterparty} (${problem})`;
+        const isSame = equalOrAbsent(lastOf(bank, counterparty), lastOf(counterparty, bank));
+        return isSame ? [] : `agreement: ${bank} has another result than ${counterparty}`;
+      });
+    });
   }
 }

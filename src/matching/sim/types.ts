@@ -4,9 +4,11 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkPreset } from '../../sim/network/presets.js';
-import type { PeriodSealDocument } from '../core/period/seal.js';
-import type { PeriodEnd } from '../core/period/types.js';
-import type { BookRow, PairOutcome } from '../core/types.js';
+import type { Book } from '../core/book/book.js';
+import type { PairStatus } from '../core/pair/chain.js';
+import type { PairResultDocument } from '../core/pair/document.js';
+import type { CoSignedPair } from '../core/pair/result.js';
+import type { BookRow } from '../core/types.js';
 
 /** The names of all strategies of a Byzantine party. */
 export const MATCHING_ADVERSARIES = [
@@ -15,7 +17,7 @@ export const MATCHING_ADVERSARIES = [
   'flood',
   'withhold-signature',
   'two-results',
-  'block-close',
+  'withdraw-all',
 ] as const satisfies readonly MatchingAdversary[];
 
 /**
@@ -25,8 +27,8 @@ export const MATCHING_ADVERSARIES = [
  * - `change-rows` commits to its rows, and then exchanges others.
  * - `flood` sends its counterparties noise, repetitions and oversized messages.
  * - `withhold-signature` takes its counterparty's signature of the result, and keeps its own.
- * - `two-results` signs one result for a pair, and states another in the log.
- * - `block-close` posts no statement in time, and tries to close the period without those of honest banks.
+ * - `two-results` does the same, and then asks for a second result with the same parent.
+ * - `withdraw-all` withdraws every standing match, and matches that never were.
  * @category Adversaries
  * @experimental
  */
@@ -36,7 +38,7 @@ export type MatchingAdversary =
   | 'flood'
   | 'withhold-signature'
   | 'two-results'
-  | 'block-close';
+  | 'withdraw-all';
 
 /**
  * The options of {@link simulateMatching}.
@@ -70,10 +72,14 @@ export interface SimulatedParty {
   readonly name: string;
   /** The party's strategy, or null if it is honest. */
   readonly adversary: MatchingAdversary | null;
-  /** @internal The party's confirmed results. Its rows for all other members stay open. */
-  readonly outcomes: readonly PairOutcome[];
-  /** @internal The end of the period at this party, with all that receipts need. It is null if the party saw none. */
-  readonly end: PeriodEnd | null;
+  /** The co-signed results that the party holds. Its rows for all other members stay open. */
+  readonly results: readonly PairResultDocument[];
+  /** @internal The same results, with their rows. */
+  readonly coSigned: readonly CoSignedPair[];
+  /** @internal */
+  readonly book: Book;
+  /** @internal The state of each pair. A silent party has none. */
+  readonly statuses: readonly PairStatus[];
 }
 
 /**
@@ -84,13 +90,11 @@ export interface SimulatedParty {
 export interface SimulatedMatching {
   /** The manifest. It is marked as a dry run, because one process has held all keys. */
   readonly manifest: Manifest;
-  /** Whether all honest parties have ended the period with the same seal. */
+  /** Whether every pair of honest parties has a result, and the same one at both. */
   readonly agreement: boolean;
-  /** The seal as a JSON document, or null if there is none. */
-  readonly seal: PeriodSealDocument | null;
   /** The parties, in the order of `books` and of the manifest. */
   readonly parties: readonly SimulatedParty[];
-  /** The numbers of pairs that the seal confirms, and of all others. */
+  /** The numbers of pairs whose parties both hold the result, and of all others. */
   readonly pairs: { readonly confirmed: number; readonly unconfirmed: number };
   /** The invariant checker's findings. Empty if all guarantees held. */
   readonly violations: readonly string[];

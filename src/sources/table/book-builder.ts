@@ -1,29 +1,62 @@
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
+import type { SourceRow } from '../source-row.js';
+
+/** A row of a party's export for matching. */
+export interface ExportedRow {
+  /** The text of the row's id fields, or null if they are all empty. */
+  readonly id: string | null;
+  readonly counterparty: string;
+  /** The values in schema order. */
+  readonly values: readonly Value[];
+  readonly line: number;
+  /** For an entry of a bank statement: its account, its statement and its position there. */
+  readonly entry: string | undefined;
+  readonly isCancelled: boolean;
+}
 
 /**
  * Collects a party's rows for matching, in file order. Unlike a dataset, it keeps equal rows, because a double
  * booking is a break.
  */
 export class BookBuilder {
-  readonly rows: Value[][] = [];
-  /** The line of each row. */
-  readonly lines: number[] = [];
-  readonly #lineOfId = new Map<Value, number>();
+  readonly rows: ExportedRow[] = [];
+  isCancelled = (_row: SourceRow): boolean => false;
+  readonly #lineOfId = new Map<string, number>();
+  readonly #entries = new Map<string, number>();
 
-  constructor(private readonly rules: MatchingRules) {}
+  /** @param counterparty the other party of all rows, if the rules have no field for it */
+  constructor(
+    private readonly rules: MatchingRules,
+    private readonly counterparty: string,
+  ) {}
 
   /** Adds a row, or returns the reason why it cannot be added. */
-  add(line: number, values: Value[]): string | null {
-    const { id, fields } = this.rules;
+  add(row: SourceRow, values: Value[]): string | null {
+    const { rules } = this;
+    const { line, statement } = row;
+    const id = this.#idOf(values);
     if (id !== null) {
-      const earlier = this.#lineOfId.get(values[id]!);
-      if (earlier !== undefined)
-        return `line ${earlier} has the same "${fields[id]!.name}", which as the \`id\` of the rules must be unique`;
-      this.#lineOfId.set(values[id]!, line);
+      const earlier = this.#lineOfId.get(id);
+      if (earlier !== undefined) {
+        const names = rules.id.map((field) => `"${rules.fields[field]!.name}"`).join(' and ');
+        return `line ${earlier} has the same ${names}, which as the \`id\` of the rules must be unique`;
+      }
+      this.#lineOfId.set(id, line);
     }
-    this.rows.push(values);
-    this.lines.push(line);
+    if (statement) this.#entries.set(statement, (this.#entries.get(statement) ?? 0) + 1);
+    const entry = statement && `${statement}#${this.#entries.get(statement)}`;
+    const counterparty =
+      rules.counterparty === null ? this.counterparty : (values[rules.counterparty] as string);
+    this.rows.push({ id, counterparty, values, line, entry, isCancelled: this.isCancelled(row) });
     return null;
+  }
+
+  #idOf(values: readonly Value[]): string | null {
+    const { id } = this.rules;
+    if (id.every((field) => values[field] === null)) return null;
+    return id.length === 1
+      ? `${values[id[0]!]}`
+      : JSON.stringify(id.map((field) => `${values[field] ?? ''}`));
   }
 }

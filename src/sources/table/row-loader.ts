@@ -249,7 +249,7 @@ export class RowLoader {
 
   #addRecord(row: SourceRow, values: Value[]): void {
     if (this.target instanceof BookBuilder) {
-      const reason = this.target.add(row.line, values);
+      const reason = this.target.add(row, values);
       if (reason !== null) this.#refuse(row.line, reason, null, [], row.member);
       return;
     }

@@ -1,13 +1,14 @@
-/** The books of the matching campaign. Every reference, amount, id and memo is random, so that a leak can be found. */
+/**
+ * The histories of the matching campaign. Every reference, amount, id and memo is random, so that a leak can be found, and
+ * every amount is even, so that one which an adversary has raised can.
+ */
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
-import { type ApprovedAction, actionRows, OpenItems } from '../../../src/matching/core/open-items.js';
-import type { PeriodEnd } from '../../../src/matching/core/period/types.js';
-import { sideOf } from '../../../src/matching/core/rows.js';
-import type { BookRow, PairInput } from '../../../src/matching/core/types.js';
-import type { Bookkeeper } from '../../../src/matching/sim/matching-node.js';
+import type { Book } from '../../../src/matching/core/book/book.js';
+import type { Approval, BookExport } from '../../../src/matching/core/book/types.js';
+import { actionRows } from '../../../src/matching/core/rows.js';
+import type { BookRow } from '../../../src/matching/core/types.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 
 /** The index of each field. */
@@ -37,6 +38,7 @@ export const CAMPAIGN_SCHEMA: Schema = parseSchema({
   matching: {
     id: 'id',
     counterparty: 'counterparty',
+    reference: 'reference',
     local: ['memo'],
     amount: 'amount',
     currency: 'currency',
@@ -46,138 +48,143 @@ export const CAMPAIGN_SCHEMA: Schema = parseSchema({
   },
 });
 
-/**
- * The ways in which the payee books a payment. `late` is one period later, `disputed` has an amount beyond the
- * tolerance, and `manual` is disputed until both banks match it by hand.
- */
-const ERRORS = [
-  'late',
-  'late',
-  'amount',
-  'date',
-  'disputed',
-  'manual',
-  'manual',
-  'missing',
-  'twice',
-] as const;
+export const amountOf = ({ values }: Pick<BookRow, 'values'>): bigint => values[FIELD.amount] as bigint;
 
-/** A row, and the period whose export first has it. */
-interface Entry {
-  readonly bank: number;
-  readonly period: number;
-  readonly row: BookRow;
-}
+/** One bank's own systems and people. */
+export class BackOffice {
+  /** The live rows by id. */
+  readonly ledger = new Map<string, BookRow>();
+  /** The ledger as of the last reading, which is what the book must hold. */
+  exported: ReadonlyMap<string, BookRow> = new Map();
+  readonly #exports: BookExport[] = [];
 
-/** A payment between two banks. */
-export interface Payment {
-  readonly banks: readonly [payer: number, payee: number];
-  readonly error: (typeof ERRORS)[number] | null;
-  /** The payer's row, and then those of the payee. */
-  readonly entries: readonly Entry[];
-}
-
-/** Draws a few payments for most pairs, and for one pair enough to need a sketch. */
-export function drawPayments(names: readonly string[], periods: number, random: Random): Payment[] {
-  const word = (): string => toHex(random.bytes(7));
-  const drawPayment = (banks: Payment['banks'], period: number, error: Payment['error']): Payment => {
-    const [reference, currency] = [word(), random.pick(['EUR', 'USD'])];
-    const date = 20_000n + BigInt(random.int(2));
-    const amount = 2n ** 44n + BigInt(random.int(2 ** 22)) * 2n ** 22n + BigInt(random.int(2 ** 22));
-    const entry = (side: 0 | 1, from: number, day: bigint, signed: bigint): Entry => {
-      const [id, counterparty] = [word(), names[banks[1 - side]!]!];
-      const values = [id, counterparty, word(), reference, currency, day, signed];
-      return { bank: banks[side], period: from, row: { id, counterparty, values } };
-    };
-    const excess = error === 'amount' ? 3n : error === 'disputed' || error === 'manual' ? 100n : 0n;
-    const copies = error === 'missing' ? 0 : error === 'twice' ? 2 : 1;
-    const ofPayee = Array.from({ length: copies }, () =>
-      entry(1, period + Number(error === 'late'), date + BigInt(error === 'date'), amount + excess),
-    );
-    return { banks, error, entries: [entry(0, period, date, -amount), ...ofPayee] };
-  };
-  const pairs = [...names.keys()].flatMap((a) => [...names.keys()].slice(a + 1).map((b) => [a, b] as const));
-  const busy = random.pick(pairs);
-  const payments: Payment[] = [];
-  for (let period = 1; period <= periods; period++)
-    for (const pair of pairs) {
-      const count = pair === busy ? random.pick([10, 60]) : random.int(5);
-      for (let i = 0; i < count; i++) {
-        const error = random.chance(count > 10 ? 0.05 : 0.4) ? random.pick(ERRORS) : null;
-        payments.push(drawPayment(random.chance(0.5) ? pair : [pair[1], pair[0]], period, error));
-      }
-    }
-  return payments;
-}
-
-/**
- * A bank that keeps the real `OpenItems`, and reads them back from their stored texts before each use. It approves
- * each `manual` payment from its first period on, and a reversal of each manual match that is in force.
- */
-export class OpenItemsBookkeeper implements Bookkeeper {
-  /** The bank's last input for each period. */
-  readonly offers = new Map<number, ReadonlyMap<string, PairInput>>();
-  #state: readonly string[] | null = null;
-  readonly #segments: string[] = [];
-
-  /** @param sitsOut the periods for which the bank has no export */
   constructor(
-    private readonly schema: Schema,
-    private readonly names: readonly string[],
-    private readonly bank: number,
-    private readonly payments: readonly Payment[],
-    private readonly sitsOut: ReadonlySet<number>,
+    readonly book: Book,
+    private readonly kind: BookExport['kind'],
+    private readonly random: Random,
   ) {}
 
-  /** All texts that the bank stores. */
-  get stored(): string[] {
-    return [...(this.#state ?? []), ...this.#segments];
+  /** Imports the day's export, and now and then a file for the second time. */
+  read(day: number): void {
+    const { book, kind, ledger, exported, random } = this;
+    const changed = [...ledger.values()].filter((row) => kind === 'full' || exported.get(row.id) !== row);
+    const cancelled = [...exported.values()].filter(({ id }) => kind === 'additions' && !ledger.has(id));
+    const rows = random.shuffle([...changed, ...cancelled.map((row) => ({ ...row, isCancelled: true }))]);
+    const source = { kind, rows, digest: `${this.#exports.length}`, day, isConfirmed: true };
+    this.#exports.push(source);
+    book.import(source);
+    if (random.chance(0.2)) book.import(kind === 'full' ? source : random.pick(this.#exports));
+    this.exported = new Map(ledger);
   }
 
-  offer(period: number): ReadonlyMap<string, PairInput> | null {
-    if (this.sitsOut.has(period)) return null;
-    const exported = this.payments
-      .flatMap(({ entries }) => entries)
-      .filter((entry) => entry.bank === this.bank && entry.period <= period)
-      .map(({ row }) => row);
-    const pairs = this.#update((items) => {
-      items.add(period, exported);
-      return items.offer(this.names, { manual: this.#approvals(period), writeOffs: [] });
-    });
-    this.offers.set(period, pairs);
-    return pairs;
+  /** Lets people match, unmatch, write off and reopen rows. */
+  decide(day: number): void {
+    const { book, random } = this;
+    const some = <T>(chance: number, items: readonly T[]): T[] =>
+      items.length > 0 && random.chance(chance) ? [random.pick(items)] : [];
+    for (const pair of book.pairs) {
+      const head = () => ({ id: toHex(random.bytes(4)), counterparty: pair.counterparty });
+      const disputed = pair.breaks(true).filter(({ kind }) => kind === 'with-differences');
+      const approvals: Approval[] = [
+        ...some(0.6, [...disputed, ...pair.proposals()]).map((each) => ({
+          ...head(),
+          type: 'match' as const,
+          rows: actionRows(book.rules, pair.side, each),
+        })),
+        ...some(0.05, [...pair.matches.values()]).map(({ period, leaf }) => ({
+          ...head(),
+          type: 'unmatch' as const,
+          period,
+          leaf,
+        })),
+        ...some(0.1, [...pair.open.values()]).map((row) => ({
+          ...head(),
+          type: 'write-off' as const,
+          ours: [row],
+        })),
+        ...some(0.03, [...pair.clearings.values()]).map(({ id }) => ({
+          ...head(),
+          type: 'reopen' as const,
+          clearing: id,
+        })),
+      ];
+      book.approve([...approvals, ...approvals], day);
+    }
+  }
+}
+
+/** The business between the banks. */
+export class History {
+  /** Every version of every row, with its bank and its counterparty. */
+  readonly versions: { readonly banks: readonly [number, number]; readonly row: BookRow }[] = [];
+  readonly #late: (() => void)[] = [];
+
+  constructor(
+    private readonly offices: readonly BackOffice[],
+    private readonly random: Random,
+  ) {}
+
+  /** Books one day's payments and corrections. On the first day, one pair has enough to need a sketch. */
+  advance(day: number): void {
+    const { offices, random } = this;
+    for (const book of this.#late.splice(0)) book();
+    for (let i = 0; day === 1 && i < 40; i++) this.pay(0, 1, random.chance(0.1));
+    for (let i = 0; i < offices.length; i++) {
+      const [payer, payee] = random.shuffle([...offices.keys()]);
+      this.pay(payer!, payee!, random.chance(0.5));
+      if (random.chance(0.5)) this.#correct();
+    }
   }
 
-  store({ confirmed }: PeriodEnd): void {
-    this.#update((items) => {
-      for (const { outcome } of confirmed) items.apply(outcome);
-    });
+  /** Books a payment, and returns the id of the payer's row. */
+  pay(payer: number, payee: number, hasError: boolean): string {
+    const { random } = this;
+    const terms = [this.#word(), random.pick(['EUR', 'USD'])];
+    const amount = 2n ** 46n + BigInt(random.int(2 ** 22)) * 2n ** 23n + 2n * BigInt(random.int(2 ** 22));
+    const error = hasError ? random.pick(['late', 'amount', 'date', 'disputed', 'missing', 'twice']) : null;
+    const excess = error === 'amount' ? 4n : error === 'disputed' ? 100n : 0n;
+    const receive = () =>
+      this.#book([payee, payer], this.#word(), [
+        ...terms,
+        20_000n + BigInt(error === 'date'),
+        amount + excess,
+      ]);
+    if (error === 'late') this.#late.push(receive);
+    else if (error !== 'missing') receive();
+    if (error === 'twice') receive();
+    return this.#book([payer, payee], this.#word(), [...terms, 20_000n, -amount]);
   }
 
-  #approvals(period: number): ApprovedAction[] {
-    const rules = matchingRules(this.schema);
-    return this.payments.flatMap(({ error, entries }) => {
-      const ours = entries.find(({ bank }) => bank === this.bank);
-      if (error !== 'manual' || !ours || ours.period > period) return [];
-      const { id, counterparty } = ours.row;
-      const { values } = entries.find((entry) => entry !== ours)!.row;
-      const theirs = values.with(FIELD.amount, -(values[FIELD.amount] as bigint));
-      const side = sideOf(this.names[this.bank]!, counterparty);
-      const rows = actionRows(rules, side, { ours: [ours.row], theirs: [theirs] });
-      const types = ['match', 'reversal'] as const;
-      return types.map((type) => ({ id: `${type} ${id}`, counterparty, action: { type, ...rows } }));
-    });
+  /** Changes a row, mostly a recent one. Going back to an earlier version also revives a cancelled row. */
+  #correct(): void {
+    const { random, offices, versions } = this;
+    const { banks, row } = random.pick(versions.slice(random.pick([0, -20])));
+    const terms = row.values.slice(FIELD.reference, FIELD.amount);
+    const kind = random.pick(['amend', 'amend', 'cancel', 'reverse', 'go back', 'redirect']);
+    const other = (banks[0] + 1 + random.int(offices.length - 1)) % offices.length;
+    if (kind === 'cancel') offices[banks[0]]!.ledger.delete(row.id);
+    else if (kind === 'reverse') this.#book(banks, this.#word(), [...terms, -amountOf(row)]);
+    else if (kind === 'redirect')
+      this.#book([banks[0], other], row.id, [
+        ...terms.with(0, this.#word()),
+        amountOf(row) + 2n ** 20n * BigInt(versions.length),
+      ]);
+    else
+      this.#book(banks, row.id, [
+        ...terms,
+        amountOf(row) + (kind === 'amend' ? random.pick([2n, 100n, -100n]) : 0n),
+      ]);
   }
 
-  #update<T>(change: (items: OpenItems) => T): T {
-    const [rules, name] = [matchingRules(this.schema), this.names[this.bank]!];
-    const items = this.#state
-      ? OpenItems.restore(rules, name, this.#state, (index) => this.#segments[index]!)
-      : new OpenItems(rules, name);
-    const result = change(items);
-    const { state, segment } = items.save();
-    if (segment) this.#segments[segment.index] = segment.text;
-    this.#state = state;
-    return result;
+  #book(banks: readonly [number, number], id: string, shared: BookRow['values']): string {
+    const counterparty = this.offices[banks[1]]!.book.bank;
+    const row = { id, counterparty, values: [id, counterparty, this.#word(), ...shared] };
+    this.offices[banks[0]]!.ledger.set(id, row);
+    this.versions.push({ banks, row });
+    return id;
+  }
+
+  #word(): string {
+    return toHex(this.random.bytes(7));
   }
 }

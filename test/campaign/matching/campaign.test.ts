@@ -9,26 +9,22 @@ import { drawMatchingScenario } from './scenario.js';
 
 const campaign = new MatchingCampaign(await loadBls());
 
-describe('the matching campaign', () => {
-  it.each(MATCHING_ADVERSARIES)('keeps every guarantee over two periods while %s acts', (adversary) => {
-    const given = {
-      banks: 4,
-      periods: 2,
-      adversaries: [adversary],
-      outages: false,
-      logSlowdown: 15,
-    } as const;
+describe('thirty days of amendments, cancellations, reversals, repeated imports, manual actions and absences', () => {
+  it.each(MATCHING_ADVERSARIES)('keep every guarantee while %s acts', (adversary) => {
     const { violations, acted } = campaign.run(
-      drawMatchingScenario(MATCHING_ADVERSARIES.indexOf(adversary), given),
+      drawMatchingScenario(MATCHING_ADVERSARIES.indexOf(adversary), { banks: 3, adversaries: [adversary] }),
     );
     expect(violations).toEqual([]);
     expect(acted).toContain(adversary);
   });
 
-  it.each([1, 2, 3])('keeps two parties in step through outages, with seed %i', (seed) => {
-    const given = { banks: 2, adversaries: [], crashes: 4, drop: 0.4, outages: true };
-    expect(campaign.run(drawMatchingScenario(seed, given)).violations).toEqual([]);
-  });
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    'keep two books right through crashes and losses, with seed %i',
+    (seed) => {
+      const given = { banks: 2, adversaries: [], crashes: 20, drop: 0.1, outages: seed % 2 === 0 };
+      expect(campaign.run(drawMatchingScenario(seed, given)).violations).toEqual([]);
+    },
+  );
 });
 
 describe('the search for secrets', () => {

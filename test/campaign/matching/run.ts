@@ -1,13 +1,14 @@
-/** Runs the scenarios of the matching campaign: several periods with open items. */
+/** Runs the scenarios of the matching campaign: many days with books that change. */
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite, type Suite } from '../../../src/consortium/signing/suite.js';
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import { cellCodec } from '../../../src/data/schema/record.js';
-import { checkPeriodSeal, periodSealDocument } from '../../../src/matching/core/period/seal.js';
+import { Book } from '../../../src/matching/core/book/book.js';
+import { isCoSigned } from '../../../src/matching/core/pair/result.js';
 import { MatchingSimulation } from '../../../src/matching/sim/simulation.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -17,7 +18,7 @@ import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import { consensusConsortium } from '../consensus/consortium.js';
 import { simulatedSuite } from '../consensus/signatures.js';
-import { CAMPAIGN_SCHEMA, drawPayments, FIELD, OpenItemsBookkeeper, type Payment } from './books.js';
+import { amountOf, BackOffice, CAMPAIGN_SCHEMA, FIELD, History } from './books.js';
 import { Observer } from './observer.js';
 import type { MatchingScenario } from './scenario.js';
 
@@ -25,7 +26,7 @@ import type { MatchingScenario } from './scenario.js';
 const NAMES = [...'dagbjecihf'];
 const LINKS = { ...networkPreset('lossy', { banks: 2, latencyMs: 10 }), loss: 0 };
 const DELTA = LINKS.deltaMs;
-/** The longest outage, in Δ. It is longer than a period that runs to its deadline. */
+/** The longest outage, in Δ. It is longer than an attempt that runs to its deadline. */
 const LONG = 900;
 
 /** Runs scenarios with simulated signatures, and keeps the manifests between them. */
@@ -68,9 +69,9 @@ function drawNetwork({ drop, outages }: MatchingScenario, honest: number[], rand
 }
 
 function drawCrashes(scenario: MatchingScenario, honest: number[], random: Random): CrashPoint[] {
-  const { crashes, banks, periods, outages } = scenario;
-  // A bank takes about four counted steps for each pair, and five for the period itself.
-  const steps = Math.max(1, periods - 1) * (4 * banks + 1);
+  const { crashes, banks, days, outages } = scenario;
+  // A bank takes about five steps for each pair and day.
+  const steps = 5 * days * (banks - 1);
   return Array.from({ length: crashes }, () => ({
     bank: random.pick(honest),
     step: 1 + random.int(steps),
@@ -83,194 +84,127 @@ function drawCrashes(scenario: MatchingScenario, honest: number[], random: Rando
 /** One run of a scenario. */
 class Run {
   readonly #random: Random;
-  readonly #payments: Payment[];
-  readonly #bookkeepers: OpenItemsBookkeeper[];
+  readonly #offices: BackOffice[];
+  readonly #history: History;
   readonly #observer: Observer;
   readonly #simulation: MatchingSimulation;
-  readonly #violations = new Set<string>();
-  #hasHealed = false;
+  #day = 0;
 
   constructor(
     private readonly scenario: MatchingScenario,
     private readonly consortium: Consortium,
     suite: Suite,
   ) {
-    const { seed, banks, periods, adversaries, censored } = scenario;
-    const { manifest } = consortium;
+    const { seed, banks, days, adversaries } = scenario;
     const random = new Random(seed);
-    this.#random = random.fork('schedule');
+    const rules = matchingRules(consortium.manifest.schema);
     const names = NAMES.slice(0, banks);
     const places = random.shuffle([...names.keys()]);
     const honest = places.slice(adversaries.length);
-    const earlier = Array.from({ length: periods - 1 }, (_, i) => i + 1);
-    const somePeriods = (chance: number) => new Set(earlier.filter(() => random.chance(chance)));
-    const truce = somePeriods(0.25);
-    this.#payments = drawPayments(names, periods, random.fork('books'));
-    this.#bookkeepers = names.map(
-      (_, bank) => new OpenItemsBookkeeper(manifest.schema, names, bank, this.#payments, somePeriods(0.08)),
+    const firstAttack = random.int(days);
+    this.#random = random.fork('schedule');
+    this.#offices = names.map(
+      (name) =>
+        new BackOffice(new Book(rules, name), random.pick(['full', 'additions'] as const), random.fork(name)),
     );
-    this.#observer = new Observer(manifest, honest, censored ? honest[0]! : null);
+    this.#history = new History(this.#offices, random.fork('books'));
+    this.#observer = new Observer(this.#offices);
     this.#simulation = new MatchingSimulation({
       consortium,
       suite,
       network: drawNetwork(scenario, honest, random.fork('links')),
       random,
-      bookkeepers: this.#bookkeepers,
-      logSlowdown: scenario.logSlowdown,
+      books: this.#offices.map(({ book }) => book),
       byzantine: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
-      attacks: (_, period) => !truce.has(period),
+      attacks: () => this.#day >= firstAttack,
       crashes: drawCrashes(scenario, honest, random.fork('crashes')),
-      mayCrash: () => !this.#hasHealed,
+      mayCrash: () => this.#day <= days,
       observe: this.#observer.observe,
       onTrace: this.#observer.onTrace,
     });
   }
 
   verdict(): Verdict {
-    const { checker, nodes, strategies, honest, ends, options } = this.#simulation;
+    const { nodes, strategies, options } = this.#simulation;
+    const { violations, results, privacy } = this.#observer;
     try {
-      if (this.#runPeriods()) this.#checkCompleteness();
-      this.#checkBinding();
-      this.#checkSeals();
+      for (this.#day = 1; this.#day <= this.scenario.days; this.#day++) this.#runDay(this.#day);
+      this.#runLastDay(this.#day);
     } catch (error) {
-      this.#violations.add(violationOf(error));
+      violations.add(violationOf(error));
     }
+    if (!results.every((each) => isCoSigned({ ...options, ...this.consortium }, each)))
+      violations.add('signatures: a result does not verify');
     const leaks = this.#checkPrivacy();
-    const sources = [checker, this.#observer].map((each) => each.violations);
-    const honestEnds = honest.flatMap((bank) => [...ends[bank]!.values()]);
-    const outcomes = honestEnds.flatMap(({ confirmed }) => confirmed.map(({ outcome }) => outcome));
+    const outcomes = results.map(({ outcome }) => outcome);
     const acted = [...options.byzantine].filter(([bank]) => strategies.get(bank)?.hasActed ?? true);
     return {
-      violations: [...sources, leaks, this.#violations].flatMap((each) => [...each]),
+      violations: [...violations, ...leaks],
       strategies: new Set(this.scenario.adversaries),
       acted: new Set(acted.map(([, name]) => name)),
       coverage: {
         'two parties': this.scenario.banks === 2,
         'a crash and restart': [...nodes.values()].some(({ crashes }) => crashes > 0),
-        'a torn record': [...nodes.values()].some(({ tornWrites }) => tornWrites > 0),
-        'a co-signed result that is not confirmed': honestEnds.some(({ unconfirmed }) =>
-          unconfirmed.some(({ reason }) => reason === 'not-sealed'),
+        'a result after a later reading': this.#observer.hasLateResult,
+        'a withdrawn match': outcomes.some(({ withdrawn }) => withdrawn.length > 0),
+        'a reversed manual match': outcomes.some(({ withdrawn }) =>
+          withdrawn.some(({ kind }) => kind === 'manual'),
         ),
-        'a relayed statement': this.#observer.hasRelayed,
-        'a reversed manual match': outcomes.some(({ manual }) =>
-          manual.some(({ type }) => type === 'reversal'),
-        ),
-        'compressed rows searched': this.#observer.privacy.hasReadCompressed,
+        'compressed rows searched': privacy.hasReadCompressed,
       },
     };
   }
 
-  /** Returns whether the last period has ended. */
-  #runPeriods(): boolean {
+  /** Some banks miss the day, and some days are so short that the next export arrives during an attempt. */
+  #runDay(day: number): void {
+    const random = this.#random;
     const simulation = this.#simulation;
-    const { world, honest, nodes, checker, strategies } = simulation;
-    const { periods, outages, banks } = this.scenario;
-    const areAllIn = (period: number): boolean =>
-      honest.every((bank) => !world.isDown(bank) && nodes.get(bank)!.status.period >= period);
-    // One of two parties can keep the other waiting for good.
-    const mustEnd = banks > 2 || honest.length === 2;
-    const expect = (what: string, until: () => boolean): boolean => {
-      const holds = simulation.runUntil(until, 10 * LONG);
-      if (!holds && mustEnd) this.#violations.add(`termination: ${what}`);
-      return holds;
-    };
-    simulation.runUntil(() => false, 1);
-    for (const bank of strategies.keys()) simulation.allow(bank, periods);
-    for (let period = 1; period <= periods; period++) {
-      const isTimely = !outages || period === periods;
-      if (period === periods) this.#heal();
-      if (isTimely && !expect(`a bank does not reach period ${period}`, () => areAllIn(period))) return false;
-      simulation.runUntil(() => false, this.#random.pick([0, 0, 5]));
-      this.#observer.asked = period;
-      for (const bank of honest)
-        world.after(this.#random.int(this.#random.pick([1, isTimely ? 10 : 100]) * DELTA), () =>
-          simulation.allow(bank, period),
-        );
-      // Under outages the next period begins at once, so that some banks miss whole periods.
-      const hasEnded = isTimely
-        ? () => simulation.hasEnded(period)
-        : () => honest.some((bank) => simulation.hasEnded(period, [bank]));
-      if (!mustEnd && !simulation.runUntil(hasEnded, LONG)) return false;
-      if (!expect(`period ${period} does not end`, hasEnded)) return false;
-      if (isTimely) checker.expectConfirmed(period, honest);
+    this.#history.advance(day);
+    for (const [bank, office] of random.shuffle([...this.#offices.entries()])) {
+      simulation.runUntil(() => false, random.pick([0, 0, 1]));
+      if (random.chance(0.1)) continue;
+      office.decide(day);
+      office.read(day);
+      simulation.onReading(bank, day);
     }
-    simulation.runUntil(() => simulation.hasEnded(periods, [...nodes.keys()]), 50);
-    return true;
+    simulation.runUntil(
+      () => simulation.isDone,
+      random.pick([2 * random.next(), 5 * random.next(), 100, 100]),
+    );
   }
 
-  /** Ends the crashes, and waits until the network is timely and its late messages have arrived. */
-  #heal(): void {
-    const { world, options } = this.#simulation;
-    this.#hasHealed = this.scenario.periods > 1;
-    const left = healedAtMs(options.network) + options.network.unstable!.lateMs - world.now;
-    if (this.scenario.outages && left > 0) this.#simulation.runUntil(() => false, Math.ceil(left / DELTA));
-  }
-
-  /** Requires that every payment which two honest banks have booked within the tolerances is reconciled at both. */
-  #checkCompleteness(): void {
-    const { honest, checker } = this.#simulation;
-    for (const { banks, error, entries } of this.#payments) {
-      if (!banks.every((bank) => honest.includes(bank)) || error === 'manual') continue;
-      const isBooked = entries.length > 1 && entries.every(({ period }) => period <= this.scenario.periods);
-      const reconciled = entries.filter(({ bank, row }) => checker.isReconciled(bank, row.id)).length;
-      if (reconciled !== (isBooked && error !== 'disputed' ? 2 : 0))
-        this.#violations.add(
-          `completeness: ${reconciled} rows of a payment (${error}) of ${banks} are reconciled`,
-        );
+  /** Once all faults are over, one reading must bring every honest pair up to date. */
+  #runLastDay(day: number): void {
+    const simulation = this.#simulation;
+    const { world, options, honest } = simulation;
+    const { violations } = this.#observer;
+    const healedAt = healedAtMs(options.network) + options.network.unstable!.lateMs;
+    simulation.runUntil(() => world.now >= healedAt && honest.every((bank) => !world.isDown(bank)));
+    const payments = honest.flatMap((a) =>
+      honest.filter((b) => b !== a).map((b) => ({ a, b, id: this.#history.pay(a, b, false) })),
+    );
+    for (const [bank, office] of this.#offices.entries()) {
+      office.read(day);
+      simulation.onReading(bank, day);
     }
-  }
-
-  /** Requires that no honest bank has signed with one that changed its rows, unless their rows needed no exchange. */
-  #checkBinding(): void {
-    const { byzantine, attacks } = this.#simulation.options;
-    const offered = (bank: number, peer: number, period: number, sign: bigint): string[] =>
-      this.#bookkeepers[bank]!.offers.get(period)!
-        .get(NAMES[peer]!)!
-        .rows.map(
-          ({ values }) =>
-            `${values.slice(FIELD.reference, FIELD.amount)} ${sign * (values[FIELD.amount] as bigint)}`,
-        )
-        .sort();
-    for (const { bank, peer, period } of this.#observer.signed) {
-      if (byzantine.get(peer) !== 'change-rows' || !attacks!(peer, period)) continue;
-      const theirs = offered(peer, bank, period, -1n);
-      if (theirs.length > 0 && `${theirs}` !== `${offered(bank, peer, period, 1n)}`)
-        this.#violations.add(
-          `binding: in period ${period}, bank ${bank} signs rows that bank ${peer} has changed`,
-        );
-    }
-  }
-
-  /** Requires that the seals of the honest banks verify offline. */
-  #checkSeals(): void {
-    const { honest, ends, options } = this.#simulation;
-    const { manifest } = this.consortium;
-    for (const { period, seal } of honest.flatMap((bank) => [...ends[bank]!.values()])) {
-      const verify = () =>
-        seal && checkPeriodSeal(manifest, periodSealDocument(manifest, seal), options.suite);
-      if (refusalOf(verify)) this.#violations.add(`seal: the seal of period ${period} does not verify`);
+    if (!simulation.runUntil(() => simulation.isDone)) violations.add('termination: a bank stays busy');
+    for (const violation of simulation.checkHonestPairs()) violations.add(violation);
+    for (const { a, b, id } of payments) {
+      const pair = this.#offices[a]!.book.pairWith(NAMES[b]!);
+      if (pair.open.get(id) || pair.withdrawals().length > 0)
+        violations.add(`completeness: bank ${a} has not caught up with ${b}`);
     }
   }
 
   #checkPrivacy(): Set<string> {
     const { privacy } = this.#observer;
-    const { ends, nodes } = this.#simulation;
     const amountCodec = cellCodec(this.consortium.manifest.schema.fields[FIELD.amount]!);
-    for (const { banks, entries } of this.#payments)
-      for (const { bank, row } of entries) {
-        const amount = row.values[FIELD.amount] as bigint;
-        privacy.addSecret('an id', utf8(row.id), [bank]);
-        privacy.addSecret('a local field', utf8(row.values[FIELD.memo] as string), [bank]);
-        privacy.addSecret('a reference', utf8(row.values[FIELD.reference] as string), banks);
-        for (const each of [amount, -amount])
-          privacy.addSecret('an amount', encode(amountCodec, each), banks);
-      }
-    for (const [bank, node] of nodes) {
-      for (const { peer, bodyKey } of [...ends[bank]!.values()].flatMap(({ confirmed }) => confirmed))
-        privacy.addSecret('a key', bodyKey, [bank, peer]);
-      const { values, log } = node.replica?.backUp() ?? { values: [], log: [] };
-      const stored = [...values.values(), ...log, ...this.#bookkeepers[bank]!.stored.map(utf8)];
-      for (const bytes of stored) if (bytes) privacy.addSeen(bank, bytes);
+    for (const { banks, row } of this.#history.versions) {
+      privacy.addSecret('an id', utf8(row.id), [banks[0]]);
+      privacy.addSecret('a local field', utf8(row.values[FIELD.memo] as string), [banks[0]]);
+      privacy.addSecret('a reference', utf8(row.values[FIELD.reference] as string), banks);
+      for (const sign of [1n, -1n])
+        privacy.addSecret('an amount', encode(amountCodec, sign * amountOf(row)), banks);
     }
     return privacy.violations();
   }

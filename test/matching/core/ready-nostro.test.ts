@@ -11,6 +11,7 @@ const schema = parseSchema(readyRules('nostro'));
 const rules = matchingRules(schema);
 
 const entry = (day: string, amount: bigint, reference: string | null = null, batch: string | null = null) => [
+  null,
   '0000123456',
   'KWD',
   BigInt(Date.parse(day) / 86_400_000),
@@ -22,9 +23,9 @@ const entry = (day: string, amount: bigint, reference: string | null = null, bat
 
 /** The owner's side of the sample statements: one receipt as three invoices, a late entry, and one fee too few. */
 const LEDGER = [
-  entry('2026-01-02', -1_000_000n, 'A', 'RUN-1'),
-  entry('2026-01-02', -200_000n, 'B', 'RUN-1'),
-  entry('2026-01-02', -34_567n, 'C', 'RUN-1'),
+  entry('2026-01-02', -1_000_000n, 'A', 'INV-1'),
+  entry('2026-01-02', -200_000n, 'B', 'INV-1'),
+  entry('2026-01-02', -34_567n, 'C', 'INV-1'),
   entry('2026-01-02', 34_500n, 'INV-0'),
   entry('2026-01-02', 250n),
   entry('2026-01-02', -1n),
@@ -33,7 +34,7 @@ const LEDGER = [
 it.each(['servicer.xml', 'owner.sta'])('matches the statement %s against a ledger', async (file) => {
   const statement = await readBook(schema, await openSource(`examples/statements/${file}`));
   const { matches, unpaired } = matchRows(rules, {
-    first: statement.rows.map((values) => sharedRow(rules, values, 'first')),
+    first: statement.rows.map(({ values }) => sharedRow(rules, values, 'first')),
     second: LEDGER.map((values) => sharedRow(rules, values, 'second')),
   });
   expect(matches.map(({ kind, second }) => [kind, second.toSorted()])).toEqual([
@@ -42,6 +43,6 @@ it.each(['servicer.xml', 'owner.sta'])('matches the statement %s against a ledge
     ['within-tolerance', [3]],
     ['grouped', [0, 1, 2]],
   ]);
-  expect(unpaired.first.map((index) => statement.rows[index]![rules.amount])).toEqual([-250n]);
+  expect(unpaired.first.map((index) => statement.rows[index]!.values[rules.amount])).toEqual([-250n]);
   expect(unpaired.second).toEqual([]);
 });

@@ -60,7 +60,7 @@ const confirmedCounts = (
 ): Record<string, number> =>
   tally(
     parties
-      .flatMap(({ name, outcomes }) => (among.has(name) ? outcomes : []))
+      .flatMap(({ name, coSigned }) => (among.has(name) ? coSigned.map(({ outcome }) => outcome) : []))
       .filter(({ side, counterparty }) => side === 'first' && among.has(counterparty))
       .flatMap(({ matches }) => matches.matches.map(({ kind }) => kind)),
   );
@@ -79,7 +79,9 @@ describeWithExternalData('one period among 62 grid operators', () => {
     const known = { exact: 24_537, 'within-tolerance': 2662, 'with-differences': 7023 };
     expect(confirmedCounts(result, all)).toEqual(known);
     expect(expectedCounts(books, all)).toEqual(known);
-    const offered = result.parties.flatMap(({ outcomes }) => outcomes.flatMap(({ ownRows }) => ownRows));
+    const offered = result.parties.flatMap(({ coSigned }) =>
+      coSigned.flatMap(({ outcome }) => outcome.ownRows),
+    );
     expect([...books.values()].flat().length - offered.length).toBe(2651);
   });
 

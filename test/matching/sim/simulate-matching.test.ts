@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { verifyPeriodSeal } from '../../../src/matching/core/period/seal.js';
+import { verifyPairResult } from '../../../src/matching/core/pair/document.js';
 import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
 import type { MatchingAdversary } from '../../../src/matching/sim/types.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -16,27 +16,29 @@ describe('simulateMatching', () => {
   it.each([
     ['ba', 1],
     ['cab', 3],
-  ])('confirms all pairs of the parties %s under a seal that verifies', async (banks, confirmed) => {
+  ])('confirms all pairs of the parties %s in results that verify', async (banks, confirmed) => {
     const result = await simulateMatching(generate(banks));
     expect(result).toMatchObject({ agreement: true, violations: [], pairs: { confirmed, unconfirmed: 0 } });
-    expect(result.traffic.byLabel.offer!.messages).toBe(2 * confirmed);
-    await expect(verifyPeriodSeal(manifestDocument(result.manifest), result.seal)).resolves.toMatchObject({
+    expect(result.traffic.byLabel.commitment!.messages).toBe(2 * confirmed);
+    await expect(
+      verifyPairResult(manifestDocument(result.manifest), result.parties[0]!.results[0]),
+    ).resolves.toMatchObject({
       period: 1,
     });
   });
 
   it('repeats a run with a seed, and draws fresh keys and salts without one', async () => {
     const secretOf = async (seed?: number) =>
-      (await simulateMatching({ ...generate('ab'), seed })).parties[0]!.end!.confirmed[0]!.bodyKey;
+      (await simulateMatching({ ...generate('ab'), seed })).parties[0]!.coSigned[0]!.bodyKey;
     expect(await secretOf(1)).toEqual(await secretOf(1));
     expect(await secretOf()).not.toEqual(await secretOf());
   });
 
   it.each([
-    ['silent', 'incomplete'],
+    ['silent', 'PAIR_NO_ANSWER'],
     ['change-rows', 'PAIR_ROWS_CHANGED'],
-    ['withhold-signature', 'incomplete'],
-    ['block-close', 'not-sealed'],
+    ['withhold-signature', 'PAIR_SIGNATURE_AWAITED'],
+    ['two-results', 'PAIR_SIGNATURE_AWAITED'],
   ])('lets a party with the strategy %s spoil only its own pairs', async (adversary, reason) => {
     const adversaries = byzantine('b', adversary);
     const result = await simulateMatching({ ...generate('dbca'), adversaries, seed: 1 });
@@ -45,17 +47,15 @@ describe('simulateMatching', () => {
       violations: [],
       pairs: { confirmed: 3, unconfirmed: 3 },
     });
-    expect(result.parties[0]!.end!.unconfirmed).toEqual([{ peer: 1, counterparty: 'b', reason }]);
+    expect(result.parties[0]!.statuses.filter(({ problem }) => problem)).toMatchObject([
+      { counterparty: 'b', problem: reason },
+    ]);
   });
 
-  it('reports that there is no agreement if one of two parties is silent', async () => {
-    const result = await simulateMatching({
-      ...generate('ab'),
-      adversaries: byzantine('b', 'silent'),
-      seed: 1,
-    });
-    expect(result).toMatchObject({ agreement: false, seal: null, pairs: { confirmed: 0, unconfirmed: 1 } });
-    expect(result.violations).toEqual(['termination: in period 1, a has no seal']);
+  it('lets two of four parties match while the other two are down', async () => {
+    const adversaries = new Map([...byzantine('b', 'silent'), ...byzantine('c', 'silent')]);
+    const result = await simulateMatching({ ...generate('abcd'), adversaries, seed: 1 });
+    expect(result).toMatchObject({ agreement: true, pairs: { confirmed: 1, unconfirmed: 5 } });
   });
 
   it.each([

@@ -1,19 +1,17 @@
 // @ts-check
 
 /**
- * One period of four honest banks without faults.
+ * Four days of three honest banks without faults.
  *
  * @type {Partial<import('../../campaign/matching/scenario.js').MatchingScenario>}
  */
 const CALM = {
-  banks: 4,
-  periods: 1,
+  banks: 3,
+  days: 4,
   adversaries: [],
   crashes: 0,
   drop: 0,
   outages: false,
-  censored: false,
-  logSlowdown: 1,
 };
 
 /**
@@ -44,7 +42,7 @@ export const matching = [
     edits: [
       {
         file: 'matching/core/pair/session.ts',
-        find: "if (this.#exceedsLimits(offer.commitment)) return 'PAIR_OFFER_TOO_LARGE';",
+        find: "if (this.#exceedsLimits(theirs)) return 'PAIR_OFFER_TOO_LARGE';",
         replace: '',
       },
     ],
@@ -62,21 +60,6 @@ export const matching = [
     alarm: /^amplification:/,
   },
   {
-    name: 'matching-received-not-persisted',
-    fault: 'does not store the messages of a counterparty',
-    guarantee: 'durability: a restarted bank lacks a result that the seal confirms',
-    edits: [
-      {
-        file: 'matching/core/pair/session.ts',
-        find: "this.#persist({ type: 'received', payload });",
-        replace: '',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, periods: 2, crashes: 4 },
-    alarm: /^error: .*its records do not/,
-  },
-  {
     name: 'matching-local-fields-sent',
     fault: 'treats local fields as shared',
     guarantee: 'privacy: the counterparty sees a local field',
@@ -88,164 +71,371 @@ export const matching = [
       },
     ],
     campaign: 'matching',
-    settings: { ...CALM, periods: 1 },
+    settings: CALM,
     alarm: /^privacy: bank \d has a local field/,
-  },
-  {
-    name: 'matching-messages-to-third-bank',
-    fault: 'also sends the messages of a pair to the next bank',
-    guarantee: 'privacy: a third bank sees the rows of a pair',
-    edits: [
-      {
-        file: 'matching/core/period/pairs.ts',
-        find: "else this.effects.send(peer, { type: 'pair', body });",
-        replace:
-          "else for (const to of [peer, (peer + 1) % this.options.manifest.size]) if (to !== this.options.index) this.effects.send(to, { type: 'pair', body: to === peer ? body : Uint8Array.of(255, ...body) });",
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, periods: 1 },
-    alarm: /^privacy: bank \d has a reference/,
-  },
-  {
-    name: 'matching-matched-rows-stay-open',
-    fault: 'offers reconciled rows again',
-    guarantee: 'once: a row is matched twice',
-    edits: [{ file: 'matching/core/open-items.ts', find: 'this.#open.delete(row.id);', replace: '' }],
-    campaign: 'matching',
-    settings: { ...CALM, periods: 2 },
-    alarm: /^once:/,
-  },
-  {
-    name: 'matching-reversal-repeated',
-    fault: 'offers the reversal of a manual match that is not in force',
-    guarantee: 'once: a match is reversed twice',
-    edits: [
-      {
-        file: 'matching/core/open-items.ts',
-        find: "(action.type === 'match' || this.#takeManualMatch(reversible, counterparty, action))",
-        replace: 'true',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, periods: 2 },
-    alarm: /^once:/,
-  },
-  {
-    name: 'matching-one-statement-confirms',
-    fault: 'takes its own statement to confirm a pair',
-    guarantee: 'confirmation: a result has effect at only one of its banks',
-    edits: [
-      {
-        file: 'matching/core/period/statement.ts',
-        find: '&& (statements[b]?.pairs.includes(a) ?? false)',
-        replace: '',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^confirmation:/,
-  },
-  {
-    name: 'matching-two-parties-give-up',
-    fault: 'ends a period of two parties while the other may hold both signatures',
-    guarantee: 'agreement: only one of two parties counts a result',
-    edits: [
-      {
-        file: 'matching/core/period/period.ts',
-        find: '!result && !isInDoubt && this.#isDue',
-        replace: '!result && this.#isDue',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, banks: 2, periods: 4, crashes: 4, drop: 0.4, outages: true },
-    alarm: /^agreement: .* has another result/,
-  },
-  {
-    name: 'matching-started-by-one',
-    fault: 'starts a period on the vote of one bank',
-    guarantee: 'start: Byzantine banks start a period',
-    edits: [
-      {
-        file: 'matching/core/period/clock.ts',
-        find: 'countVotes(all) > 2 * faults',
-        replace: 'countVotes(all) > 0',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^start:/,
-  },
-  {
-    name: 'matching-clock-of-one',
-    fault: 'adopts the time that one bank claims',
-    guarantee: 'liveness: a Byzantine bank brings the cut-off of honest pairs forward',
-    edits: [
-      { file: 'matching/core/period/clock.ts', find: 'descending[faults]!', replace: 'descending[0]!' },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^liveness:/,
-  },
-  {
-    name: 'matching-closed-by-one',
-    fault: 'closes a period on the word of one bank',
-    guarantee: 'liveness: the period closes without honest statements',
-    edits: [
-      {
-        file: 'matching/core/period/state.ts',
-        find: 'closers.length >= quorum',
-        replace: 'closers.length >= 1',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^liveness:/,
-  },
-  {
-    name: 'matching-relayed-unsigned',
-    fault: 'counts a relayed statement without its signature',
-    guarantee: 'liveness: a statement that is forged in its name stops an honest bank',
-    edits: [{ file: 'matching/core/period/machine.ts', find: '&& isSigned(head.period, each)', replace: '' }],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^error: .*its records do not/,
-  },
-  {
-    name: 'matching-statement-not-relayed',
-    fault: 'does not send its statement to all when the log lacks it',
-    guarantee: 'liveness: a censoring leader spoils honest pairs',
-    edits: [
-      { file: 'matching/core/period/period.ts', find: 'this.sealer?.relay(this.#statement);', replace: ';' },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, censored: true },
-    alarm: /^liveness:/,
-  },
-  {
-    name: 'matching-seal-unverified',
-    fault: 'stores a seal without verifying its certificate',
-    guarantee: 'seal: honest banks end with a seal that does not verify',
-    edits: [
-      {
-        file: 'matching/core/period/machine.ts',
-        find: 'if (isCertified(manifest, suite.bls, sealed))',
-        replace: 'if (sealed)',
-      },
-    ],
-    campaign: 'matching',
-    settings: { ...CALM, adversaries: ['block-close'] },
-    alarm: /^seal:/,
   },
   {
     name: 'matching-inbox-without-window',
     fault: 'keeps a numbered message however far ahead it is',
     guarantee: 'memory: a counterparty exhausts it',
     edits: [
-      { file: 'matching/core/pair/session.ts', find: 'index >= this.#next + WINDOW', replace: 'false' },
+      { file: 'matching/core/pair/session.ts', find: 'index >= this.accepted + WINDOW', replace: 'false' },
     ],
     campaign: 'pairs',
     attack: 'a pair keeps the next three',
     alarm: /^memory:/,
+  },
+  {
+    name: 'matching-messages-to-third-bank',
+    fault: 'sends the messages of a pair to all banks',
+    guarantee: 'privacy: a third bank sees the rows of a pair',
+    edits: [
+      {
+        file: 'matching/core/bank.ts',
+        find: 'this.#outbox.send(peer, encode(pairMessageCodec, message))',
+        replace:
+          '[...this.#chains.keys()].forEach((to) => this.#outbox.send(to, Uint8Array.of(...(to === peer ? [] : [255]), ...encode(pairMessageCodec, message))))',
+      },
+    ],
+    campaign: 'matching',
+    settings: CALM,
+    alarm: /^privacy: bank \d has a reference/,
+  },
+  {
+    name: 'matching-signs-again',
+    fault: 'makes another attempt after it has signed',
+    guarantee: 'fork: a counterparty obtains two results for one parent',
+    edits: [
+      { file: 'matching/core/pair/chain.ts', find: 'isNeeded || this.#hasSigned', replace: 'isNeeded' },
+    ],
+    campaign: 'matching',
+    settings: { ...CALM, adversaries: ['two-results'] },
+    alarm: /^fork:/,
+  },
+  {
+    name: 'matching-attempts-unlimited',
+    fault: 'follows every announcement of a counterparty',
+    guarantee: 'work: a counterparty causes attempts without end',
+    edits: [{ file: 'matching/core/pair/chain.ts', find: 'MAX_ATTEMPTS = 3', replace: 'MAX_ATTEMPTS = 30' }],
+    campaign: 'matching',
+    settings: { ...CALM, adversaries: ['flood'] },
+    alarm: /^work:/,
+  },
+  {
+    name: 'matching-result-not-stored',
+    fault: 'forgets in a crash a result that it has not signed',
+    guarantee: 'liveness: the other bank has signed it, and can sign no other',
+    edits: [
+      {
+        file: 'matching/core/pair/chain.ts',
+        find: '.set(this.counterparty, this.#state)',
+        replace:
+          '.set(this.counterparty, this.#hasSigned ? this.#state : { ...this.#state, prepared: null })',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a pair goes on after a crash',
+    alarm: /^liveness:/,
+  },
+  {
+    name: 'matching-result-dropped-early',
+    fault: 'drops the result of an attempt that it gives up',
+    guarantee: 'liveness: the other bank has signed it, and can sign no other',
+    edits: [
+      {
+        file: 'matching/core/pair/chain.ts',
+        find: 'this.#save({ attempt:',
+        replace: 'this.#save({ prepared: null, attempt:',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a pair goes on after a bank has given up',
+    alarm: /^liveness:/,
+  },
+  {
+    name: 'matching-signs-unagreed',
+    fault: 'signs a result that the other bank does not have',
+    guarantee: 'liveness: the pair stops until a restart',
+    edits: [
+      {
+        file: 'matching/core/pair/session.ts',
+        find: 'equalBytes(payload, pairResultDigest(this.computed!.result))',
+        replace: 'true',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a bank signs only a result',
+    alarm: /^liveness:/,
+  },
+  {
+    name: 'matching-signature-unverified',
+    fault: 'takes any signature for the counterparty’s',
+    guarantee: 'integrity: a result has effect without both signatures',
+    edits: [
+      {
+        file: 'matching/core/pair/chain.ts',
+        find: '|| !suite.identity.verify(prepared.theirKey, prepared.digest, theirs)',
+        replace: '',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a forged signature',
+    alarm: /^integrity:/,
+  },
+  {
+    name: 'matching-seed-repeated',
+    fault: 'derives a seed from stored state alone',
+    guarantee: 'binding: a counterparty knows the seed before it commits',
+    edits: [{ file: 'matching/core/pair/chain.ts', find: 'vault, incarnation,', replace: 'vault,' }],
+    campaign: 'pairs',
+    attack: 'no two attempts have one seed',
+    alarm: /^binding:/,
+  },
+  {
+    name: 'matching-parents-uncompared',
+    fault: 'matches with a bank that lacks the last result',
+    guarantee: 'once: a row is matched twice',
+    edits: [
+      {
+        file: 'matching/core/pair/chain.ts',
+        find: "return ahead > 0 ? 'PAIR_COUNTERPARTY_BEHIND' : 'PAIR_BEHIND_COUNTERPARTY';",
+        replace: 'return null;',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a lost disk stops',
+    alarm: /^once:/,
+  },
+  {
+    name: 'matching-restart-by-one',
+    fault: 'restarts on the approval of one bank',
+    guarantee: 'once: a counterparty dissolves all matches',
+    edits: [
+      {
+        file: 'matching/core/pair/chain.ts',
+        find: "ours.restart !== 'no' && theirs",
+        replace: "ours.restart !== 'no' || theirs",
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a lost disk stops',
+    alarm: /^once:/,
+  },
+  {
+    name: 'matching-matched-rows-stay-open',
+    fault: 'offers matched rows again',
+    guarantee: 'once: a row is matched twice',
+    edits: [{ file: 'matching/core/book/pair-book.ts', find: 'this.open.delete(item.id);', replace: '' }],
+    campaign: 'matching',
+    settings: { ...CALM, banks: 2, days: 30 },
+    alarm: /^once:/,
+  },
+  {
+    name: 'matching-change-not-withdrawn',
+    fault: 'keeps the match of an amended or cancelled row',
+    guarantee: 'standing: a match outlives its row',
+    edits: [
+      {
+        file: 'matching/core/book/pair-book.ts',
+        find: 'else if (by) this.#withdraw(by, false);',
+        replace: '',
+      },
+    ],
+    campaign: 'matching',
+    settings: { ...CALM, banks: 2, days: 30 },
+    alarm: /^standing:/,
+  },
+  {
+    name: 'matching-late-change-not-withdrawn',
+    fault: 'overlooks a row that changed between the offer and the last signature',
+    guarantee: 'standing: a match outlives its row',
+    edits: [
+      {
+        file: 'matching/core/book/pair-book.ts',
+        find: 'if (live.length < ours.length) this.#withdraw(name, false);',
+        replace: '',
+      },
+    ],
+    campaign: 'matching',
+    settings: { ...CALM, banks: 2, days: 30, crashes: 20 },
+    alarm: /^standing:/,
+  },
+  {
+    name: 'matching-withdrawn-balance-kept',
+    fault: 'keeps withdrawn matches in the agreed balance',
+    guarantee: 'balance: both banks sign a wrong one',
+    edits: [
+      {
+        file: 'matching/core/book/pair-book.ts',
+        find: 'addReconciled(this.rules, last.agreed, gone, -1n)',
+        replace: 'last.agreed',
+      },
+    ],
+    campaign: 'matching',
+    settings: { ...CALM, banks: 2, days: 30 },
+    alarm: /^balance:/,
+  },
+  {
+    name: 'matching-offset-outlives-row',
+    fault: 'keeps the offset of a cancelled row',
+    guarantee: 'books: a live row is hidden',
+    edits: [{ file: 'matching/core/book/pair-book.ts', find: 'this.#reopen(by, false);', replace: ';' }],
+    campaign: 'pairs',
+    attack: 'a cancelled reversal',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-withdrawals-uncapped',
+    fault: 'accepts any number of withdrawals',
+    guarantee: 'limits: a counterparty reopens the whole book at once',
+    edits: [
+      {
+        file: 'matching/core/book/pair-book.ts',
+        find: 'isRestart ? 0 : maxPerPeriod',
+        replace: 'isRestart ? 0 : undefined',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a counterparty withdraws no more',
+    alarm: /^limits:/,
+  },
+  {
+    name: 'matching-old-match-withdrawn',
+    fault: 'lets one bank withdraw an old match',
+    guarantee: 'books: a counterparty reopens a closed year',
+    edits: [
+      {
+        file: 'matching/core/book/pair-book.ts',
+        find: 'latestDay - match.day > maxAgeDays',
+        replace: 'false',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'an old match needs both',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-both-versions-offered',
+    fault: 'offers an amended row while its old match stands',
+    guarantee: 'books: one row is in two matches',
+    edits: [{ file: 'matching/core/book/pair-book.ts', find: '!held.has(id)', replace: 'true' }],
+    campaign: 'pairs',
+    attack: 'an old match needs both',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-unmatched-rows-rematched',
+    fault: 'lets passes take rows that a person has unmatched',
+    guarantee: 'books: an undone match returns',
+    edits: [
+      {
+        file: 'matching/core/pair/session.ts',
+        find: 'handOnly: locator.taken',
+        replace: 'handOnly: { first: [], second: [] }',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'unmatched rows match again',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-manual-match-by-one',
+    fault: 'applies a manual match that only this bank has approved',
+    guarantee: 'books: one bank closes what the other disputes',
+    edits: [{ file: 'matching/core/pair/manual.ts', find: 'return count > 0;', replace: 'return true;' }],
+    campaign: 'pairs',
+    attack: 'unmatched rows match again',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-worse-match-closed',
+    fault: 'closes a match that is worse than the withdrawn one',
+    guarantee: 'books: a counterparty takes the tolerance of every match',
+    edits: [
+      { file: 'matching/core/matcher/match-rows.ts', find: 'if (isWorse(each))', replace: 'if (false)' },
+    ],
+    campaign: 'pairs',
+    attack: 'a match that is worse',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-contradiction-ignored',
+    fault: 'matches rows whose references contradict',
+    guarantee: 'books: an invoice is matched with a loan',
+    edits: [
+      { file: 'matching/core/matcher/equal-pass.ts', find: 'isShared === false &&', replace: 'false &&' },
+    ],
+    campaign: 'pairs',
+    attack: 'references that contradict',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-rival-ignored',
+    fault: 'closes by amount and date although another row fits',
+    guarantee: 'books: unrelated payments are matched',
+    edits: [
+      {
+        file: 'matching/core/matcher/equal-pass.ts',
+        find: 'isSafe: isUnique ||',
+        replace: 'isSafe: true ||',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'amount and date close only',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-zero-group-matched',
+    fault: 'matches groups that total zero',
+    guarantee: 'books: any two reversals match',
+    edits: [
+      {
+        file: 'matching/core/matcher/equal-pass.ts',
+        find: 'candidate.values[rules.amount] !== 0n',
+        replace: 'true',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'batches that total zero',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-group-dated-by-latest',
+    fault: 'applies a window only to the latest row of a group',
+    guarantee: 'books: a counterparty moves an amount by months',
+    edits: [
+      {
+        file: 'matching/core/matcher/equal-pass.ts',
+        find: 'row[field]! < low[field]!',
+        replace: 'row[field]! > low[field]!',
+      },
+    ],
+    campaign: 'pairs',
+    attack: 'a window of dates applies',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-file-imported-twice',
+    fault: 'imports additions that it has imported before',
+    guarantee: 'books: a statement counts twice',
+    edits: [
+      {
+        file: 'matching/core/book/book.ts',
+        find: 'this.#imported.get(source.digest) !== undefined',
+        replace: 'false',
+      },
+    ],
+    campaign: 'matching',
+    settings: { ...CALM, banks: 2, days: 30 },
+    alarm: /^book:/,
+  },
+  {
+    name: 'matching-mass-cancellation-unconfirmed',
+    fault: 'takes in any export without confirmation',
+    guarantee: 'books: a truncated file dissolves the book',
+    edits: [{ file: 'matching/core/book/import.ts', find: 'if (isConfirmed) return;', replace: 'return;' }],
+    campaign: 'pairs',
+    attack: 'an export that is empty',
+    alarm: /^books:/,
   },
 ];

@@ -141,7 +141,9 @@ export class RowIds {
 export function looseFields({ passes: [pass], shared, amount }: MatchingRules): number[] {
   if (!pass) return [];
   const pairing =
-    pass.type === 'key' ? pass.key : [...pass.equal, ...(pass.window?.field === amount ? [] : [amount])];
+    pass.type === 'key'
+      ? pass.key
+      : [...pass.equal, ...(pass.window.some(({ field }) => field === amount) ? [] : [amount])];
   return shared.filter((field) => !pairing.includes(field));
 }
 

@@ -1,34 +1,32 @@
-/** Agreement on manual actions. Each bank lists the digests of those it has approved, and the common ones count. */
+/** Agreement on manual matches. Each bank lists the digests of those it has approved, and the common ones count. */
 
 import { compareBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { type Codec, encode, list, oneOf, struct } from '../../../crypto/encoding/encoding.js';
+import { encode, list } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { sharedRowCodec } from '../exchange/row-codec.js';
 import { compareRows } from '../rows.js';
-import type { ManualAction } from '../types.js';
+import type { ManualMatch } from '../types.js';
 import { BODY_SIZE } from './body.js';
 
-/** The most manual actions that a bank lists for one pair and period. Any others wait for a later period. */
+/** The most manual matches that a bank lists for one pair and period. Any others wait for a later period. */
 export const MAX_MANUAL_ACTIONS = 1024;
 
-/** A manual action with its digest. */
+/** A manual match with its digest. */
 export interface ListedAction {
-  readonly action: ManualAction;
+  readonly action: ManualMatch;
   readonly digest: Uint8Array;
 }
 
-/** Returns the codec of a manual action. */
-export function manualActionCodec(rules: MatchingRules): Codec<ManualAction> {
-  const rows = list(sharedRowCodec(rules), BODY_SIZE, 'rows');
-  return struct<ManualAction>({ type: oneOf(['match', 'reversal']), first: rows, second: rows });
-}
-
 /** Returns the actions to list, in the order of their digests. A digest does not depend on the order of the rows. */
-export function listActions(rules: MatchingRules, actions: readonly ManualAction[]): ListedAction[] {
-  const digestOf = ({ type, first, second }: ManualAction): Uint8Array => {
-    const sorted = { type, first: first.toSorted(compareRows), second: second.toSorted(compareRows) };
-    return hash('pair-manual', encode(manualActionCodec(rules), sorted));
+export function listActions(rules: MatchingRules, actions: readonly ManualMatch[]): ListedAction[] {
+  const digestOf = ({ first, second }: ManualMatch): Uint8Array => {
+    const rows = list(sharedRowCodec(rules), BODY_SIZE, 'rows');
+    return hash(
+      'pair-manual',
+      encode(rows, first.toSorted(compareRows)),
+      encode(rows, second.toSorted(compareRows)),
+    );
   };
   return actions
     .map((action) => ({ action, digest: digestOf(action) }))

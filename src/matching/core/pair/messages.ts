@@ -1,100 +1,97 @@
-/** The messages of a pair session, and the records from which it is restored. */
+/** The messages between the two banks of a pair. Their link is authenticated and confidential. */
 
-import { concatBytes } from '../../../crypto/encoding/bytes.js';
 import {
+  bool,
   bytes,
   type Codec,
-  encode,
+  decode,
   fixed,
   list,
   nullable,
+  oneOf,
+  restricted,
   struct,
-  text,
   u8,
   union,
   varint,
 } from '../../../crypto/encoding/encoding.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import { cellCodec } from '../../../data/schema/record.js';
-import type { Value } from '../../../data/schema/value.js';
-import { type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
-import { type MatchingStatement, signatureCodec } from '../signing.js';
-import type { BookRow, PairInput } from '../types.js';
-import { MAX_MANUAL_ACTIONS, manualActionCodec } from './manual.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
+import type { Withdrawal } from '../types.js';
+import { MAX_MANUAL_ACTIONS } from './manual.js';
+import { digestCodec, signatureCodec } from './result.js';
 
-/** Stands in for a limit where the length of the input is the only bound, or the session applies its own. */
-const UNLIMITED = 2 ** 32;
-
-/** The terms on which a bank offers its rows. */
-interface Offer {
-  readonly commitment: RowCommitment;
-  /** The period of the pair's last confirmed result, or null. */
-  readonly previous: number | null;
+/** A bank's announcement that it wants a period. By sending it, the bank gives up signing first in earlier attempts. */
+export interface Announcement {
+  /** The number of the attempt. Both banks take up the highest. */
+  readonly attempt: number;
+  readonly consortiumId: Uint8Array;
+  /** The pair's last co-signed result that the bank holds, if any. */
+  readonly last: { readonly period: number; readonly digest: Uint8Array } | null;
+  /** The day of the bank's reading, since 1970-01-01. */
+  readonly day: number;
+  /** Whether its people have approved a restart, and whether it can sign nothing else. */
+  readonly restart: 'no' | 'approved' | 'only';
+  readonly withdrawals: Withdrawal[];
 }
 
-const offerCodec = struct<Offer>({ commitment: rowCommitmentCodec, previous: nullable(varint) });
+/** The last day of the year 9999. */
+const MAX_DAY = 2_932_896;
 
-/** The payload of message 0. */
-export const signedOfferCodec: Codec<{ offer: Offer; signature: Uint8Array }> = struct({
-  offer: offerCodec,
-  signature: signatureCodec,
+/** Reads only counts to which any number of further ones can be added. */
+const count: Codec<number> = {
+  write: varint.write,
+  read: restricted(varint, 'count', (value) => value < 2 ** 48).read,
+};
+
+export const announcementCodec: Codec<Announcement> = struct<Announcement>({
+  attempt: count,
+  consortiumId: digestCodec,
+  last: nullable(struct({ period: count, digest: digestCodec })),
+  day: restricted(varint, 'day', (day) => day <= MAX_DAY),
+  restart: oneOf(['no', 'approved', 'only'], 'restart'),
+  withdrawals: list(
+    struct<Withdrawal>({ period: varint, leaf: varint, byHand: bool }),
+    2 ** 20,
+    'withdrawals',
+  ),
 });
 
-/** Returns the statement of an offer to the bank with index `to`. */
-export const offerStatement = (period: number, to: number, offer: Offer): MatchingStatement => ({
-  type: 'offer',
-  period,
-  body: concatBytes(encode(varint, to), encode(offerCodec, offer)),
-});
-
-/** The payload of message 1: the seed of the commitment, and the digests of the approved manual actions. */
+/** The payload of message 1: the seed of the commitment, and the digests of the approved manual matches. */
 export const revealCodec: Codec<{ seed: Uint8Array; manual: Uint8Array[] }> = struct({
   seed: fixed(32, 'seed'),
-  manual: list(fixed(32, 'digest'), MAX_MANUAL_ACTIONS, 'manual actions'),
+  manual: list(digestCodec, MAX_MANUAL_ACTIONS, 'manual matches'),
 });
 
 /** An upper bound on the payloads of messages 0 and 1. */
 export const MAX_OPENING_BYTES = 64 + 32 * MAX_MANUAL_ACTIONS;
 
+/** A message within one attempt. */
+export type SessionMessage =
+  /** The sender's messages in order: its commitment, its seed, those of the row exchange, and its result's digest. */
+  | {
+      readonly type: 'numbered';
+      readonly attempt: number;
+      readonly index: number;
+      readonly payload: Uint8Array;
+    }
+  /** Asks for the numbered messages from `index` on. */
+  | { readonly type: 'request'; readonly attempt: number; readonly index: number };
+
 /** A message between the two banks. */
 export type PairMessage =
-  /** The sender's messages in order: its offer, its seed, those of the row exchange, and its signature. */
-  | { readonly type: 'numbered'; readonly index: number; readonly payload: Uint8Array }
-  /** Asks for the numbered messages from `index` on. */
-  | { readonly type: 'request'; readonly index: number };
+  | SessionMessage
+  | { readonly type: 'announce'; readonly announcement: Announcement }
+  /** The sender's signature of a result. With `asks`, it has waited in vain for the receiver's. */
+  | { readonly type: 'signature'; readonly signature: Uint8Array; readonly asks: boolean };
 
 export const pairMessageCodec: Codec<PairMessage> = union({
-  numbered: struct({ index: u8, payload: bytes(UNLIMITED, 'payload') }),
-  request: struct({ index: u8 }),
+  announce: struct({ announcement: announcementCodec }),
+  // The session bounds a payload by the commitments.
+  numbered: struct({ attempt: varint, index: u8, payload: bytes(2 ** 32, 'payload') }),
+  request: struct({ attempt: varint, index: u8 }),
+  signature: struct({ signature: signatureCodec, asks: bool }),
 });
 
-/** A durable record of a session. */
-export type PairRecord =
-  /** This bank's input. */
-  | ({ readonly type: 'offered' } & PairInput)
-  /** The payload of the other bank's next numbered message. */
-  | { readonly type: 'received'; readonly payload: Uint8Array }
-  /** The digest of the one result that this bank signs. */
-  | { readonly type: 'signed'; readonly digest: Uint8Array };
-
-/** Returns the codec of the records of a session with the named bank. */
-export function pairRecordCodec(rules: MatchingRules, counterparty: string): Codec<PairRecord> {
-  const id = text(UNLIMITED, 'id');
-  const cells = rules.fields.map(cellCodec);
-  const row: Codec<BookRow> = {
-    write: (writer, { id: name, values }) => {
-      id.write(writer, name);
-      for (const [field, cell] of cells.entries()) cell.write(writer, values[field] as Value);
-    },
-    read: (reader) => ({ id: id.read(reader), counterparty, values: cells.map((cell) => cell.read(reader)) }),
-  };
-  const codec = union({
-    offered: struct({
-      rows: list(row, UNLIMITED, 'rows'),
-      manual: list(manualActionCodec(rules), UNLIMITED, 'manual actions'),
-    }),
-    received: struct({ payload: bytes(UNLIMITED, 'payload') }),
-    signed: struct({ digest: fixed(32, 'digest') }),
-  });
-  return codec as Codec<PairRecord>;
-}
+/** Returns the message in untrusted bytes, or null if they are malformed. */
+export const readPairMessage = (encoded: Uint8Array): PairMessage | null =>
+  unlessRefused(() => decode(pairMessageCodec, encoded)) ?? null;

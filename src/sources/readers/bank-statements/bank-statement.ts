@@ -151,7 +151,7 @@ export function bankStatementTable(
 
 /** Converts an entry to a row of {@link bankStatementTable}. */
 export function entryRow(
-  { account, opening, member }: BankStatement,
+  { id, number, page, account, opening, member }: BankStatement,
   entry: Booking,
   texts: readonly string[],
 ): SourceRow {
@@ -168,7 +168,9 @@ export function entryRow(
     entry.code,
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
-  return { line, cells, typed: TYPED, member };
+  // Many banks give every statement the same id and number.
+  const statement = [account, opening.currency, id, number, page, opening.amount, entry.booked].join('/');
+  return { line, cells, typed: TYPED, member, statement };
 }
 
 /** Returns the closing balance of each account's last statement, if that states one. */

@@ -1,0 +1,220 @@
+/**
+ * A bank's book: its rows through their life, and what has closed them. A row is new, amended or cancelled by an export.
+ * It is closed by a standing match, an offset or a write-off, and whatever closed it dissolves when it changes.
+ * docs/reference/matching.md has the rules. The book has no clock, and keeps nothing outside its store.
+ */
+
+import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import { sideOf } from '../rows.js';
+import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
+import { bookError, cancelledRows, expectConfirmed, identifyRows, isSameRow } from './import.js';
+import { type ClosedRow, PairBook } from './pair-book.js';
+import { type BookStore, MemoryBookStore, type Table } from './store.js';
+import type {
+  Approval,
+  BookBalance,
+  BookExport,
+  ImportSummary,
+  Item,
+  ItemBreak,
+  Proposal,
+  Revocation,
+} from './types.js';
+
+interface Head {
+  readonly bank: string;
+  readonly layout: string;
+  /** The number of rows that have ever arrived. */
+  readonly arrived: number;
+  /** The digest of the last export. */
+  readonly digest?: string;
+}
+
+/** Describes everything on which the meaning of stored rows and totals depends. Passes and tolerances may change. */
+function layoutOf({ fields, shared, amount, account, currency, mirrors, payer }: MatchingRules): string {
+  const types = fields.map((field) => [field.name, field.type === 'decimal' ? field.scale : field.type]);
+  const plain = (_: string, value: unknown) =>
+    value instanceof Map ? [...value] : typeof value === 'bigint' ? `${value}` : value;
+  return JSON.stringify([types, shared, amount, account, currency, mirrors, payer], plain);
+}
+
+/** One bank's book. Each method that changes it is one transaction of the store. */
+export class Book {
+  readonly #heads: Table<Head>;
+  readonly #parties: Table<string>;
+  readonly #closed: Table<ClosedRow>;
+  /** The digests of the imported additions, each with its day. */
+  readonly #imported: Table<number>;
+  readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
+  readonly #stated: Table<Stated>;
+  readonly #pairs = new Map<string, PairBook>();
+  readonly #layout: string;
+
+  /** @throws `BOOK_INVALID` if the store is another bank's */
+  constructor(
+    readonly rules: MatchingRules,
+    readonly bank: string,
+    readonly store: BookStore = new MemoryBookStore(),
+  ) {
+    this.#heads = store.table('head');
+    this.#parties = store.table('parties');
+    this.#closed = store.table('closed');
+    this.#imported = store.table('imported');
+    this.#approved = store.table('approved');
+    this.#stated = store.table('stated');
+    this.#layout = layoutOf(rules);
+    if (this.#head.bank !== bank) bookError(`the stored book is that of ${this.#head.bank}`);
+  }
+
+  get #head(): Head {
+    return this.#heads.get('book') ?? { bank: this.bank, layout: this.#layout, arrived: 0 };
+  }
+
+  /** Whether the stored rows have other fields than the rules. The book then shows nothing until its next import. */
+  get isOutdated(): boolean {
+    return this.#head.layout !== this.#layout;
+  }
+
+  /** The parts of the book for all counterparties that it has had, by name. */
+  get pairs(): PairBook[] {
+    return this.isOutdated ? [] : this.#storedPairs;
+  }
+
+  get #storedPairs(): PairBook[] {
+    return [...this.#parties.values()].sort().map((name) => this.pairWith(name));
+  }
+
+  pairWith(counterparty: string): PairBook {
+    if (!this.#pairs.has(counterparty))
+      this.#pairs.set(
+        counterparty,
+        new PairBook(this.rules, counterparty, sideOf(this.bank, counterparty), this.store),
+      );
+    return this.#pairs.get(counterparty)!;
+  }
+
+  /** Like {@link pairWith}, for a caller that is about to change that part. */
+  enter(counterparty: string): PairBook {
+    if (this.#parties.get(counterparty) === undefined) this.#parties.set(counterparty, counterparty);
+    return this.pairWith(counterparty);
+  }
+
+  /**
+   * Takes in an export, whatever the pairs are doing. Additions take time in proportion to themselves and the open rows.
+   * @throws `BookError`
+   */
+  import(source: BookExport): ImportSummary {
+    return this.store.transaction(() => {
+      const rows = identifyRows(this.rules, source);
+      const restarting = this.#storedPairs.filter(({ restart }) => restart.approval && !restart.isComplete);
+      const isComplete = source.kind === 'full' && (source.from ?? null) === null;
+      if (restarting.length > 0 && !isComplete)
+        expectConfirmed(
+          source,
+          'a restart needs all rows, and this export has only some; confirm that the book has the rest',
+        );
+      if (this.isOutdated) this.#reset(source);
+      const isRepeat = source.kind === 'additions' && this.#imported.get(source.digest) !== undefined;
+      const counts = isRepeat ? { added: 0, amended: 0, cancelled: 0 } : this.#change(source, rows);
+      for (const pair of restarting) pair.updateRestart({ isComplete: true });
+      // An old statement that is read again must not bring its closing balance back.
+      if (!isRepeat || source.digest === this.#head.digest) {
+        const hasChanged = counts.added + counts.amended + counts.cancelled > 0;
+        recordStated(this.rules, this.#stated, source, { balances: this.balances(), isComplete, hasChanged });
+      }
+      return { ...counts, isRepeat };
+    });
+  }
+
+  /** Carries out the approvals that it has not seen before. */
+  approve(approvals: Iterable<Approval | Revocation>, day: number): void {
+    this.store.transaction(() => {
+      for (const approval of approvals) {
+        const { id } = approval;
+        const known = this.#approved.get(id);
+        if (known && approval.type === 'revoke') this.pairWith(known.counterparty).revoke(id);
+        if (known || approval.type === 'revoke') continue;
+        this.#approved.set(id, { id, counterparty: approval.counterparty });
+        if (!this.isOutdated || approval.type === 'restart')
+          this.enter(approval.counterparty).approve(approval, day);
+      }
+    });
+  }
+
+  /** Returns the ids of the approvals that have taken effect, or no longer can. */
+  spentApprovals(): string[] {
+    return [...this.#approved.values()].flatMap(({ id, counterparty }) =>
+      this.pairWith(counterparty).isWaiting(id) ? [] : id,
+    );
+  }
+
+  /** @param members the names of the consortium's banks, which may include this one */
+  breaks(members: readonly string[]): ItemBreak[] {
+    const others = new Set(members.filter((member) => member !== this.bank));
+    return this.pairs.flatMap((pair) => pair.breaks(others.has(pair.counterparty)));
+  }
+
+  proposals(): Proposal[] {
+    return this.pairs.flatMap((pair) => pair.proposals());
+  }
+
+  balances(): BookBalance[] {
+    return this.pairs.flatMap((pair) => pair.balances());
+  }
+
+  /** Compares the book's totals with those that its exports have stated. */
+  checks(): BalanceCheck[] {
+    return this.isOutdated ? [] : checkBalances(this.#stated, this.balances());
+  }
+
+  #change(source: BookExport, rows: ReturnType<typeof identifyRows>): Omit<ImportSummary, 'isRepeat'> {
+    const head = this.#head;
+    const closed = this.#closed;
+    const open = new Map<string, Item>();
+    for (const pair of this.pairs) for (const item of pair.open.values()) open.set(item.id, item);
+    const get = (id: string) => (head.arrived === 0 ? undefined : (open.get(id) ?? closed.get(id)?.item));
+    function* all(): Generator<Item> {
+      yield* open.values();
+      for (const { item } of closed.values()) yield item;
+    }
+    const cancelled = cancelledRows(this.rules, source, rows, { get, all });
+    const changed: Item[] = [];
+    const replaced: Item[] = [];
+    let arrived = head.arrived;
+    for (const row of rows.values()) {
+      if (!row) continue;
+      const { id, counterparty, values, line } = row;
+      const known = get(id);
+      if (known && isSameRow(this.rules, known, row)) {
+        // People look an open row up by its local fields and its line.
+        if (open.has(id)) changed.push({ ...known, values, line });
+        continue;
+      }
+      if (known) replaced.push(known);
+      changed.push({
+        id,
+        counterparty,
+        values,
+        line,
+        since: known?.since ?? source.day,
+        order: known?.order ?? arrived++,
+      });
+    }
+    for (const { id, counterparty } of [...cancelled, ...replaced]) this.pairWith(counterparty).remove(id);
+    for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
+    for (const item of changed) this.pairWith(item.counterparty).open.set(item.id, item);
+    this.#heads.set('book', { ...head, arrived, digest: source.digest });
+    if (source.kind === 'additions') this.#imported.set(source.digest, source.day);
+    for (const pair of this.pairs) pair.offset(source.day);
+    return { added: arrived - head.arrived, amended: replaced.length, cancelled: cancelled.length };
+  }
+
+  #reset(source: BookExport): void {
+    expectConfirmed(
+      source,
+      'the fields have changed, so it replaces the whole book, and every pair needs a restart',
+    );
+    for (const pair of this.#storedPairs) pair.reset();
+    for (const table of [this.#closed, this.#imported, this.#stated, this.#heads]) table.clear();
+  }
+}

@@ -1,0 +1,87 @@
+/** The end of the balance proof: it compares a book's total with what the bank's own export says. */
+
+import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import { addReconciled } from '../balance-proof.js';
+import { rowText } from '../rows.js';
+import type { Table } from './store.js';
+import type { BookBalance, BookExport } from './types.js';
+
+type Account = Pick<BookBalance, 'account' | 'currency'>;
+
+/** The figures that exports have stated for one account and currency, over all counterparties. */
+export interface Stated extends Account {
+  /** The total of the last export, if that had all rows. */
+  readonly total: bigint | null;
+  /** The balance before the book's first row. It is the first closing balance, less the book's total at the time. */
+  readonly opening: bigint | null;
+  /** The closing balance that came with the account's last rows. */
+  readonly closing: bigint | null;
+  /** Whether `opening` comes from this very closing balance, which therefore checks nothing. */
+  readonly isFirst: boolean;
+}
+
+/** The check of one account and currency. */
+export interface BalanceCheck extends Stated {
+  /** The total of the book's live rows. */
+  readonly live: bigint;
+  /** The amount by which the export's figure exceeds the book's, or null if the book is unchecked. */
+  readonly unexplained: bigint | null;
+}
+
+const keyOf = ({ account, currency }: Account): string => rowText([account, currency]);
+
+/** Returns the check of each account that the book has, or that an export has stated. */
+export function checkBalances(stated: Table<Stated>, balances: readonly BookBalance[]): BalanceCheck[] {
+  const totals = new Map<string, bigint>();
+  for (const each of balances)
+    totals.set(keyOf(each), (totals.get(keyOf(each)) ?? 0n) + each.book - each.outdated);
+  return [...stated.values()].map((each) => {
+    const { total, opening, closing, isFirst } = each;
+    const live = totals.get(keyOf(each)) ?? 0n;
+    const expected = closing === null || isFirst ? total : closing - opening!;
+    return { ...each, live, unexplained: expected === null ? null : expected - live };
+  });
+}
+
+/** Records what an export states, once the book has taken it in. */
+export function recordStated(
+  rules: MatchingRules,
+  stated: Table<Stated>,
+  source: BookExport,
+  after: {
+    readonly balances: readonly BookBalance[];
+    readonly isComplete: boolean;
+    readonly hasChanged: boolean;
+  },
+): void {
+  const ours = source.rows.filter(({ isCancelled }) => !isCancelled).map(({ values }) => values);
+  const totals = new Map(
+    addReconciled(rules, [], { ours, theirs: [] }).map((each) => [keyOf(each), each.ours]),
+  );
+  const closings = new Map<string, Account & { amount: bigint }>();
+  for (const { account, currency, amount } of source.balances ?? []) {
+    const name = {
+      account: rules.account === null ? null : account,
+      currency: rules.currency === null ? null : currency,
+    };
+    closings.set(keyOf(name), { ...name, amount: amount + (closings.get(keyOf(name))?.amount ?? 0n) });
+  }
+  for (const { account, currency } of [...after.balances, ...closings.values()]) {
+    const blank = { account, currency, total: null, opening: null, closing: null, isFirst: true };
+    if (!stated.get(keyOf(blank))) stated.set(keyOf(blank), blank);
+  }
+  for (const { live, unexplained, ...known } of checkBalances(stated, after.balances)) {
+    const key = keyOf(known);
+    const closing = closings.get(key)?.amount ?? (after.hasChanged ? null : known.closing);
+    // Until the book changes, a first closing balance that was mistyped can be given again.
+    const isFirst = known.opening === null || (known.isFirst && !after.hasChanged);
+    const opening = isFirst && closing !== null ? closing - live : known.opening;
+    stated.set(key, {
+      ...known,
+      total: after.isComplete ? (totals.get(key) ?? 0n) : null,
+      opening,
+      closing,
+      isFirst,
+    });
+  }
+}

@@ -1,0 +1,171 @@
+/** The inputs and the views of a `Book`. Days count from 1970-01-01, and rows are in the bank's own orientation. */
+
+import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
+
+/** The reasons why a book does not take in an export. It is then unchanged. */
+export type BookError =
+  /** The export contradicts itself, or the store is another bank's. */
+  | { readonly code: 'BOOK_INVALID'; readonly reason: string }
+  /** The export may be incomplete, so an operator must confirm its `digest`. */
+  | { readonly code: 'EXPORT_UNCONFIRMED'; readonly reason: string; readonly digest: string };
+
+/** A row of an export. */
+export interface ExportRow extends Omit<BookRow, 'id'> {
+  readonly id: string | null;
+  /** The place of an entry in a bank statement. Among additions, it identifies a row without an id. */
+  readonly entry?: string | undefined;
+  /** Whether the export marks the row as cancelled. */
+  readonly isCancelled?: boolean | undefined;
+}
+
+/** A bank's rows as it has exported them, with its declaration of what they are. */
+export interface BookExport {
+  /** `full`: all live rows, so that a known row that is absent is cancelled. `additions`: new and amended rows. */
+  readonly kind: 'full' | 'additions';
+  readonly rows: readonly ExportRow[];
+  /** The first date that a full export covers. Known rows before it stay as they are. */
+  readonly from?: bigint | null | undefined;
+  /** A digest of the source. Additions with a digest that was already imported are skipped. */
+  readonly digest: string;
+  readonly isConfirmed?: boolean | undefined;
+  /** The closing balances that the source states. */
+  readonly balances?: readonly {
+    readonly account: string;
+    readonly currency: string;
+    readonly amount: bigint;
+  }[];
+  /** Set if no export will follow, so that a row need not be recognised again. */
+  readonly isOnly?: boolean;
+  /** The day of the reading. */
+  readonly day: number;
+}
+
+/** The numbers of rows that an export has changed. */
+export interface ImportSummary {
+  readonly added: number;
+  readonly amended: number;
+  readonly cancelled: number;
+  /** Whether the export was skipped, because it had been imported before. */
+  readonly isRepeat: boolean;
+}
+
+/** A row in a book. */
+export interface Item extends BookRow {
+  /** The day on which the book first had the row. */
+  readonly since: number;
+  /** The row's place in the order of arrival. */
+  readonly order: number;
+  /** Set if a person has undone its offset, until it is amended. */
+  readonly mayNotOffset?: true;
+}
+
+/** Rows of this bank and of one counterparty. */
+export interface RowsOfPair {
+  readonly counterparty: string;
+  readonly ours: readonly BookRow[];
+  readonly theirs: readonly SharedRow[];
+}
+
+/** A match of a co-signed result that no later one has withdrawn. Its rows are as they were offered. */
+export interface StandingMatch extends MatchName, RowsOfPair {
+  /** The day of its result. */
+  readonly day: number;
+  readonly kind: MatchKind;
+  readonly pass: number | null;
+}
+
+/** Rows that are closed within one book: a booking and its reversal, or a write-off. */
+export interface Clearing {
+  /** The id of its first row. */
+  readonly id: string;
+  readonly kind: 'offset' | 'writtenOff';
+  readonly counterparty: string;
+  readonly day: number;
+  readonly ours: readonly Item[];
+}
+
+/** A decision of the bank's people. It takes effect once for each `id`. */
+export type Approval = { readonly id: string; readonly counterparty: string } & (
+  | { readonly type: 'match'; readonly rows: ManualMatch }
+  /** Hides a proposal with these rows. */
+  | { readonly type: 'reject'; readonly rows: ManualMatch }
+  /** Withdraws a match, or consents to the counterparty's withdrawal of an old one. */
+  | ({ readonly type: 'unmatch' } & MatchName)
+  /** It has no effect unless the rows are open, and as the checker saw them. */
+  | { readonly type: 'write-off'; readonly ours: readonly BookRow[] }
+  /** Undoes the {@link Clearing} with this id. */
+  | { readonly type: 'reopen'; readonly clearing: string }
+  /** It is offered to the counterparty once a complete export has been imported. */
+  | { readonly type: 'restart' }
+);
+
+/** Takes back the approval with this id, if it still waits for the counterparty. */
+export interface Revocation {
+  readonly type: 'revoke';
+  readonly id: string;
+}
+
+/**
+ * The reason why rows of bilateral matching need attention.
+ *
+ * @category Matching rows
+ * @experimental
+ */
+export type MatchBreakKind =
+  /** This bank has changed a row of a match, or has undone it, and no co-signed result has withdrawn it yet. */
+  | 'withdrawing'
+  /** The counterparty wants to withdraw a match that is so old that both banks must. */
+  | 'withdrawal-requested'
+  /** The pair's last result paired the rows, but they differ by more than the rules allow. */
+  | 'with-differences'
+  /** That result found several candidates, and could not choose between them. */
+  | 'ambiguous'
+  /** That result found no partner for the row. */
+  | 'unpaired'
+  /** The row has not been in a co-signed result. */
+  | 'unconfirmed'
+  /** The row faces a party that is not a member of the consortium. */
+  | 'outside';
+
+/** The kinds of breaks, most urgent first. */
+export const BREAK_KINDS = [
+  'withdrawing',
+  'withdrawal-requested',
+  'with-differences',
+  'ambiguous',
+  'unpaired',
+  'unconfirmed',
+  'outside',
+] as const satisfies readonly MatchBreakKind[];
+
+/** Rows that need attention. */
+export interface ItemBreak extends RowsOfPair {
+  readonly kind: MatchBreakKind;
+  /** The fields that are not within their tolerance. */
+  readonly differences: readonly number[];
+  /** The day on which this bank first saw the oldest of the rows. */
+  readonly since: number;
+  /** The standing match, if the break is about its withdrawal. The rows are then the match's, and not open ones. */
+  readonly match?: MatchName;
+}
+
+/** Open rows that wait for a person to confirm their match. */
+export interface Proposal extends RowsOfPair, Pick<IndexedProposal, 'pass' | 'reason' | 'differences'> {
+  /** Whether this bank has approved it, and waits for the counterparty. */
+  readonly isApproved: boolean;
+}
+
+/** The parts of a book for one counterparty, account and currency, in the bank's own signs. */
+export interface BookBalance {
+  readonly counterparty: string;
+  readonly account: string | null;
+  readonly currency: string | null;
+  /** The sum of the next four. */
+  readonly book: bigint;
+  readonly matched: bigint;
+  readonly open: bigint;
+  readonly offset: bigint;
+  readonly writtenOff: bigint;
+  /** The part of `matched` whose rows have since been amended or cancelled. The live rows total `book` less this. */
+  readonly outdated: bigint;
+}
