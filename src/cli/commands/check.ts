@@ -10,7 +10,7 @@ import type { Paint } from '../../report/text/paint.js';
 import { clipped, printable } from '../../report/text/printable.js';
 import { similarKeysInWords } from '../../report/text/similar-keys.js';
 import { applySelection, bankNames, type RowSelection, tableFiles } from '../../sources/bank-tables.js';
-import type { Book } from '../../sources/book.js';
+import type { ExportedBook } from '../../sources/book.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
 import type { ColumnSummary } from '../../sources/table/column-summary.js';
@@ -77,7 +77,7 @@ interface CheckFlags extends RowSelection {
   readonly json?: boolean;
 }
 
-type Reading = TableReadResult<ReadTable | Book>;
+type Reading = TableReadResult<ReadTable | ExportedBook>;
 
 const WIDTH = 80;
 /** The most errors that are listed for one column, or for whole rows. The JSON has all of them. */
@@ -121,7 +121,7 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   if (readings.some(({ table }) => table === null || table.badRows.length > 0)) process.exitCode = 2;
 }
 
-const sizeOf = (table: ReadTable | Book): number =>
+const sizeOf = (table: ReadTable | ExportedBook): number =>
   'dataset' in table ? table.dataset.size : table.rows.length;
 
 function document(readings: readonly Reading[]): object {

@@ -34,19 +34,30 @@ import {
   tableFiles,
   tryLocate,
 } from '../../sources/bank-tables.js';
-import type { Book } from '../../sources/book.js';
 import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
+import { wallTime } from '../../system/time.js';
+import { Book } from '../core/book/book.js';
+import type { ImportSummary } from '../core/book/types.js';
 import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
-import type { BookRow } from '../core/types.js';
 import { setupHints } from '../report/hints.js';
 import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.js';
+import { maskedAmount, maskedRole } from '../report/party-period.js';
 import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
-import { simulateMatching } from '../sim/simulate-matching.js';
+import { matchBooks } from '../sim/simulate-matching.js';
 import { MATCHING_ADVERSARIES, type MatchingAdversary, type SimulatedMatching } from '../sim/types.js';
+import {
+  addExportOptions,
+  closingBalances,
+  declarationsOf,
+  type ExportFlags,
+  importFile,
+  type PartyFile,
+} from './exports.js';
 
-interface MatchFlags extends RowSelection, JsonFlag {
+interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
+  readonly review?: boolean;
   readonly schema: string;
   readonly out: string;
   readonly adversary?: readonly Assignment[];
@@ -55,19 +66,9 @@ interface MatchFlags extends RowSelection, JsonFlag {
   readonly unmaskedBreaks?: boolean;
 }
 
-/** A party and what was read from its file. */
-interface Party {
-  readonly name: string;
-  readonly file: string;
-  readonly book: Book;
-  /** The rows of the book. The id of each is its index. */
-  readonly rows: readonly BookRow[];
-}
-
 /** The files beside the parties' folders, each with the description that the terminal shows. */
 const COMMON_FILES: Readonly<Record<string, string>> = {
-  'seal.json': 'the dry run’s seal, for `concordat verify`',
-  'manifest.json': 'the parties’ keys, also for `verify`',
+  'manifest.json': 'the parties’ keys, for `concordat verify`',
 };
 
 /** The most notices that the terminal shows. */
@@ -86,14 +87,17 @@ An example of a schema (docs/reference/matching-rules.md has the details, and
 With more than two files, "counterparty" names the field that holds the other
 party's name. \`concordat check --help\` explains how to describe a file.
 
-A Byzantine party can spoil only its own pairs. With fewer than four parties,
-it can also prevent the seal. The adversaries:
+With --state, each run goes on from the one before: open rows wait for their
+partners, and a corrected row dissolves its match. The \`breaks\` commands work
+on that folder.
+
+A Byzantine party can spoil only its own pairs. The adversaries:
   silent              sends nothing
   change-rows         commits to its rows, and then sends others
   flood               sends noise, repetitions and oversized messages
   withhold-signature  takes the other party's signature, and keeps its own
-  two-results         signs one result for a pair, and states another
-  block-close         tries to close the period without the honest parties`;
+  two-results         also asks for a second result with the same parent
+  withdraw-all        withdraws every match, and some that never were`;
 
 /** Defines `concordat match`, which runs one period of bilateral matching among the parties whose files are given. */
 export function define(command: Command): void {
@@ -106,6 +110,13 @@ export function define(command: Command): void {
     .addOption(asOfOption())
     .addOption(whereOption())
     .option('--out <directory>', 'directory for the result, with a folder for each party', 'out')
+    .option('--state <directory>', 'keep open rows, matches and decisions there between runs')
+    .option(
+      '--review',
+      'with --state: serve a local page to confirm proposals, match by hand and undo matches',
+    );
+  addExportOptions(command);
+  command
     .option(
       '--adversary <party=name>',
       'make a party Byzantine, with an adversary from the list below; may be repeated',
@@ -127,6 +138,8 @@ export function define(command: Command): void {
 }
 
 async function run(files: readonly string[], flags: MatchFlags, progress: Progress): Promise<void> {
+  if (flags.review && !flags.state) usageError('--review needs --state, where the decisions are kept');
+  if (flags.adversary && flags.state) usageError('--adversary would damage the books in --state');
   const names = partyNames(files);
   const adversaries = adversariesOf(names, flags);
   expectUsableOutput(names, files, flags);
@@ -134,49 +147,94 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
   const { schema } = source;
   const parties = await readParties(source, names, files, flags, progress);
   for (const party of parties) expectPairsWithinLimit(party, names);
-  progress.show('matching');
-  const period = await simulateMatching({
-    schema,
-    books: new Map(parties.map(({ name, rows }) => [name, rows])),
-    adversaries,
-    seed: flags.seed,
-    onProgress: ({ done, pairs }) => progress.show(`matching: ${done} of ${counted(pairs, 'pair')}`),
-  });
-  const partyResults = period.parties.map((party, i) => ({ ...party, rows: parties[i]!.rows }));
+  const day = Math.max(0, Number(parseDay(flags.asOf ?? '') ?? Math.floor(wallTime() / 86_400_000)));
+  const state = flags.state
+    ? await (await import('./state-folder.js')).StateFolder.open(flags.state, schema, names)
+    : null;
+  try {
+    const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
+    const importAll = () => parties.map((party, i) => importFile(books[i]!, party, day, flags));
+    await state?.takeApprovals(day);
+    if (flags.review && state?.hasPolicy)
+      usageError('--review: this folder has a policy, so decisions take two people: use `concordat breaks`');
+    const imports = state ? state.transaction(importAll) : importAll();
+    progress.show('matching');
+    const onProgress = ({ done, pairs }: { done: number; pairs: number }) =>
+      progress.show(`matching: ${done} of ${counted(pairs, 'pair')}`);
+    const options = { schema, adversaries, seed: flags.seed, onProgress };
+    let period = await (state ? state.match(day, options) : matchBooks(books, day, options));
+    progress.clear();
+    if (state && flags.review && period.agreement)
+      period = await (await import('./review.js')).review(state, day, period);
+    progress.show('writing the result');
+    // A failed run writes nothing, so that it cannot replace the files of a successful one.
+    const written: OutputFiles = failureOf(period) ? new Map() : outputFiles(schema, parties, period, flags);
+    if (written.size > 0) {
+      expectNoRealManifest(flags.out);
+      writeDirectory(flags.out, written);
+      state?.record(period, day);
+    }
+    progress.clear();
+    printSummary({ parties, imports, period, written: [...written.keys()] }, flags);
+  } finally {
+    await state?.close();
+  }
+}
+
+/** A finished run. */
+interface Run {
+  readonly parties: readonly PartyFile[];
+  readonly imports: readonly ImportSummary[];
+  readonly period: SimulatedMatching;
+  readonly written: readonly string[];
+}
+
+function printSummary({ parties, imports, period, written }: Run, flags: MatchFlags): void {
+  const { schema } = period.manifest;
+  const results = period.parties.map((party) => ({
+    ...party,
+    outcomes: party.coSigned.map(({ outcome }) => outcome),
+  }));
   const summary: MatchingSummary = {
     version: 1,
     parties: parties.length,
     agreement: period.agreement,
     pairs: period.pairs,
-    ...matchingCounts(partyResults),
+    ...matchingCounts(results),
     bytes: { total: period.traffic.total.bytes },
     violations: period.violations,
-    hints: setupHints(matchingRules(schema), partyResults),
+    hints: setupHints(matchingRules(schema), results),
   };
-  // A failed run writes nothing, so that it cannot replace the files of a successful one.
-  const isSound = period.agreement && period.violations.length === 0;
-  progress.show('writing the result');
-  const written: OutputFiles = isSound ? outputFiles(schema, parties, period, flags) : new Map();
-  if (isSound) {
-    expectNoRealManifest(flags.out);
-    writeDirectory(flags.out, written);
-  }
-  progress.clear();
-  const notices = parties.flatMap(({ name, file, book }) =>
-    book.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
+  const notices = parties.flatMap(({ name, file, exported }) =>
+    exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
   );
-  const document = { ...summary, files: [...written.keys()].map((name) => join(flags.out, name)), notices };
+  const read = imports.map((each, i) => ({ name: parties[i]!.name, ...each }));
+  const document = { ...summary, read, files: written.map((name) => join(flags.out, name)), notices };
   printPage(flags, document, (paint) => [
     ...summaryLines(schema.name, matchingRules(schema), summary, paint),
     '',
+    ...(flags.state
+      ? [...read.flatMap((each, i) => label(i === 0 ? 'Read' : '', importText(each), paint)), '']
+      : []),
     ...noticeLines(parties, paint),
-    ...writtenLines(isSound ? flags.out : null, paint),
+    ...writtenLines(written.length > 0 ? flags.out : null, paint),
   ]);
-  const failure = isSound ? excessOfBreaks(summary, flags) : failureOf(period, adversaries.size);
+  const failure = failureOf(period) ?? imbalanceOf(period) ?? excessOfBreaks(summary, flags);
   if (failure === null) return;
   warn(failure);
   process.exitCode = 1;
 }
+
+const importText = ({
+  name,
+  added,
+  amended,
+  cancelled,
+  isRepeat,
+}: ImportSummary & { name: string }): string =>
+  isRepeat
+    ? `${name}: skipped, because this file was read before`
+    : `${name}: ${counted(added, 'new row')}, ${grouped(amended)} amended, ${grouped(cancelled)} cancelled`;
 
 /** Names the parties after their files. Each name must also be usable for a folder in the result. */
 function partyNames(files: readonly string[]): string[] {
@@ -239,26 +297,30 @@ async function readParties(
   files: readonly string[],
   flags: MatchFlags,
   progress: Progress,
-): Promise<Party[]> {
-  const { counterparty } = usableRules(source, names.length);
+): Promise<PartyFile[]> {
+  usableRules(source, names.length);
+  const declarations = declarationsOf(names, flags);
   const selected = applySelection(tableFiles(files, names, source), source.schema, flags);
-  const results = await readBookFiles(source.schema, selected, progress.show);
+  const results = await readBookFiles(
+    source.schema,
+    selected.map((each, i) => ({ ...each, ...declarations[i]! })),
+    progress.show,
+  );
   const { schema, asOf, where } = flags;
   expectReadable(results, commandLine('check', { schema, asOf, where }, files));
-  return results.map(({ bank, file, table }, party) => ({
+  return results.map(({ bank, file, table }, i) => ({
+    ...declarations[i]!,
     name: bank,
     file,
-    book: table!,
-    rows: table!.rows.map((values, index) => ({
-      id: String(index),
-      counterparty: counterparty === null ? names[1 - party]! : (values[counterparty] as string),
-      values,
-    })),
+    exported: table!,
   }));
 }
 
 /** Refuses a file with more rows for one pair than a period takes, since that pair could not be confirmed. */
-function expectPairsWithinLimit({ name, file, rows }: Party, names: readonly string[]): void {
+function expectPairsWithinLimit(
+  { name, file, exported: { rows } }: PartyFile,
+  names: readonly string[],
+): void {
   const limit = DEFAULT_PAIR_LIMITS.rows;
   if (rows.length <= limit) return;
   for (const other of names.filter((each) => each !== name))
@@ -268,27 +330,26 @@ function expectPairsWithinLimit({ name, file, rows }: Party, names: readonly str
 
 function outputFiles(
   schema: Schema,
-  parties: readonly Party[],
+  parties: readonly PartyFile[],
   period: SimulatedMatching,
   { out, asOf, unmaskedBreaks }: MatchFlags,
 ): OutputFiles {
   const members = parties.map(({ name }) => name);
+  const balances = parties.map((party, i) => closingBalances(period.parties[i]!.book, party));
   const files = new Map<string, string | Iterable<string>>();
-  for (const [i, { name, book, rows }] of parties.entries()) {
+  for (const [i, { name, exported }] of parties.entries()) {
+    const { book, coSigned } = period.parties[i]!;
     const own = partyFiles(
       {
         schema,
-        party: name,
+        book,
         members,
         period: null,
-        outcomes: period.parties[i]!.outcomes,
-        sealed: period.parties[i]!.end ?? { seal: null, completed: [] },
-        rows,
+        pairs: coSigned,
         today: parseDay(asOf ?? '') ?? undefined,
-        balances: book.balances,
-        theirBalances: parties.length === 2 ? parties[1 - i]!.book.balances : [],
-        notices: book.notices,
-        lineOf: ({ id }) => book.lines[Number(id)]!,
+        balances: balances[i],
+        theirBalances: parties.length === 2 ? balances[1 - i] : [],
+        notices: exported.notices,
       },
       { unmaskedBreaks },
     );
@@ -297,12 +358,11 @@ function outputFiles(
       own.set(UNMASKED_BREAKS, '');
     for (const [file, content] of own) files.set(join(name, file), content);
   }
-  files.set('seal.json', jsonText(period.seal));
   return files.set('manifest.json', jsonText(manifestDocument(period.manifest)));
 }
 
-function noticeLines(parties: readonly Party[], paint: Paint): string[] {
-  const notices = parties.flatMap(({ book }) => book.notices);
+function noticeLines(parties: readonly PartyFile[], paint: Paint): string[] {
+  const notices = parties.flatMap(({ exported }) => exported.notices);
   const shown = notices.slice(0, MAX_NOTICES);
   if (shown.length < notices.length)
     shown.push(`and ${grouped(notices.length - shown.length)} more; --json lists all`);
@@ -314,22 +374,34 @@ function writtenLines(out: string | null, paint: Paint): string[] {
   if (out === null) return label('Written', 'nothing: existing files are unchanged', paint);
   const list = (files: Readonly<Record<string, string>>): string[] =>
     Object.entries(files).map(([name, purpose]) => `  ${name.padEnd(16)} ${purpose}`);
-  return [join(out, 'PARTY'), ...list(PARTY_FILES), out, ...list(COMMON_FILES)].map(
-    (line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`,
-  );
+  return [
+    join(out, 'PARTY'),
+    ...list({ ...PARTY_FILES, 'pair-….json': 'each co-signed result, for `concordat verify`' }),
+    out,
+    ...list(COMMON_FILES),
+  ].map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`);
 }
 
-function excessOfBreaks({ perParty }: MatchingSummary, { maxBreaks }: MatchFlags): string | null {
+function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: MatchFlags): string | null {
+  if (maxBreaks && rows.total > 0 && rows.outsideConsortium === rows.total)
+    return 'no row faces one of the parties, so --max-breaks cannot be met';
   const total = perParty.reduce((sum, { rows }) => sum + rows, 0);
   const open = perParty.reduce((sum, { reconciled }) => sum - reconciled, total);
   if (!maxBreaks?.(open, total)) return null;
   return `${grouped(open)} of ${counted(total, 'row')} stay open, more than --max-breaks ${maxBreaks.text} allows`;
 }
 
-function failureOf({ agreement, violations, manifest }: SimulatedMatching, byzantine: number): string {
-  const failure = agreement
-    ? counted(violations.length, 'violation of a guarantee', 'violations of guarantees')
-    : 'the period was not sealed';
-  if (byzantine <= manifest.faults) return failure;
-  return `${failure}: ${manifest.size} parties tolerate ${counted(manifest.faults, 'Byzantine party', 'Byzantine parties')}, not ${byzantine}`;
+function failureOf({ violations, pairs }: SimulatedMatching): string | null {
+  return violations[0] ?? (pairs.confirmed === 0 ? 'no pair has a co-signed result' : null);
+}
+
+function imbalanceOf({ parties }: SimulatedMatching): string | null {
+  for (const { name, book } of parties) {
+    const { rules } = book;
+    const check = book.checks().find(({ unexplained }) => unexplained);
+    if (!check) continue;
+    const account = [name, maskedRole(rules, rules.account, check.account)].join(' ').trim();
+    return `the closing balance of ${account} is ${maskedAmount(rules, check.unexplained, check.currency)} off its book: is a statement or a row missing?`;
+  }
+  return null;
 }

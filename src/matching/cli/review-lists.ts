@@ -5,20 +5,13 @@ import { formatDay } from '../../data/schema/date.js';
 import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Book } from '../core/book/book.js';
 import type { PairBook } from '../core/book/pair-book.js';
-import type { Approval, Item, Proposal, RowsOfPair } from '../core/book/types.js';
+import type { Approval, Item, RowsOfPair } from '../core/book/types.js';
 import { rowText, sharedRow } from '../core/rows.js';
 import type { BookRow, SharedRow } from '../core/types.js';
 import { approvalOf } from '../node/period-breaks.js';
 import { allRows, type Closing, obstacleToMatch, searchClosings, showsText } from '../report/decisions.js';
+import { REASONS } from '../report/party-page.js';
 import type { Decision, Entry, ListName } from '../report/review-page.js';
-
-const REASONS: Readonly<Record<Proposal['reason'], string>> = {
-  pass: 'Proposed',
-  worse: 'Worse than the match that was withdrawn',
-  typo: 'Equal amounts, and a likely typo',
-  'same-amount': 'The only open rows with this amount',
-  sum: 'The amounts add up',
-};
 
 /** An entry, with the approvals that each of its decisions stands for, and the book that takes each. */
 export interface DecidableEntry extends Entry {
@@ -51,7 +44,7 @@ export class ReviewLists {
       proposals: this.#pairings(
         this.#ours.proposals(),
         ['confirm', 'reject'],
-        ({ reason, pass }) => `${REASONS[reason]}${this.#byPass(pass)}`,
+        ({ reason, pass }) => `Proposed${this.#byPass(pass)}: ${REASONS[reason]}`,
       ),
       differences: this.#pairings(paired, ['confirm'], () => 'Paired, but beyond the tolerance'),
       open: [...this.#open.keys()]
@@ -76,7 +69,8 @@ export class ReviewLists {
       ours: [],
       theirs: this.#mirrored(each.ours),
     }));
-    const lists = [this.#ours.clearings.values(), mirrored, this.#ours.matches.values()];
+    const matches = text === '' ? this.#ours.matches.values() : this.#matchesAsBooked();
+    const lists = [this.#ours.clearings.values(), mirrored, matches];
     const { found, total } = searchClosings(this.#rules, lists, text, limit);
     return { found: found.map((closing, index) => this.#closed(closing, `${index}`)), total };
   }
@@ -101,6 +95,12 @@ export class ReviewLists {
               { type: 'write-off', id: newId(), counterparty: item.counterparty, ours: [item] },
             ]),
     };
+  }
+
+  /** Yields the matches with the right party's local fields too, which takes a look-up for each. */
+  *#matchesAsBooked(): Generator<Closing> {
+    for (const match of this.#ours.matches.values())
+      yield { ...match, theirs: this.#mirrored(this.#theirs.match(match)!.ours) };
   }
 
   #mirrored(rows: readonly BookRow[]): SharedRow[] {

@@ -173,15 +173,6 @@ function routesOf(session: ReviewSession, onFinish: () => void): HttpRoute[] {
 }
 
 /**
- * Checks that one person may decide in a folder whose approvals have been taken.
- * @throws `USAGE_INVALID`
- */
-export function expectReviewable({ hasPolicy }: StateFolder): void {
-  if (hasPolicy)
-    usageError('--review: this folder has a policy, so decisions take two people: use `concordat breaks`');
-}
-
-/**
  * Serves the page until the person finishes. If the process is stopped first, the next run reports the decisions.
  * @returns the results of `run`, and those of the decisions
  */
@@ -190,7 +181,6 @@ export async function review(
   day: number,
   run: SimulatedMatching,
 ): Promise<SimulatedMatching> {
-  expectReviewable(state);
   const session = new ReviewSession(state, day);
   const token = randomHex();
   const routes = routesOf(session, () => server.close().closeAllConnections());

@@ -17,9 +17,10 @@ export function setupHints(rules: MatchingRules, parties: readonly PartyResults[
       .filter((outcome) => outcome.side === 'first' && hasInvertedSigns(rules, outcome))
       .map(({ counterparty }) => `${name} and ${counterparty}`),
   );
-  const strangers = parties.filter(
-    ({ rows }) => rows.length > 0 && !rows.some(({ counterparty }) => names.has(counterparty)),
-  );
+  const strangers = parties.filter(({ book }) => {
+    const faced = book.balances().map(({ counterparty }) => counterparty);
+    return faced.length > 0 && !faced.some((name) => names.has(name));
+  });
   const hints: string[] = [];
   const amount = rules.fields[rules.amount]!.name;
   if (inverted.length > 0)

@@ -1,15 +1,21 @@
 /** The files of a party's folder. `concordat match` and a node write the same ones. */
 
+import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
-import { formatValue, type Value } from '../../data/schema/value.js';
-import { csvCell, csvLine, joinedNames, neutralise } from '../../report/text/formats.js';
+import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
+import { reconcilingMatches } from '../core/pair/body.js';
+import { pairResultDocument } from '../core/pair/document.js';
+import { otherSide, sharedRow } from '../core/rows.js';
+import type { SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
 import {
   breakStatus,
+  currencyOf,
   differenceOf,
+  maskedAmount,
+  maskedCell,
   maskedRole,
-  maskedText,
   type PairedRows,
   type PartyFindings,
   type PartyPeriod,
@@ -23,9 +29,12 @@ export type { PartyPeriod } from './party-period.js';
 
 /** The files of a party's folder, each with the description that the terminal shows. */
 export const PARTY_FILES: Readonly<Record<string, string>> = {
-  'matched.csv': 'the reconciled rows, side by side',
+  'matched.csv': 'the new matches, side by side',
   'breaks.csv': 'the rows that stay open',
-  'suggestions.csv': 'open rows that may belong together',
+  'proposals.csv': 'matches that wait for a person',
+  'withdrawn.csv': 'earlier matches that no longer stand',
+  'cleared.csv': 'rows that are offset or written off',
+  'balances.json': 'the book’s total, and its parts',
   'report.html': 'rates, breaks and balances, for a browser',
   [PROOFS_FILE]: 'the data for `concordat receipt`',
 };
@@ -34,7 +43,7 @@ export const PARTY_FILES: Readonly<Record<string, string>> = {
 export const UNMASKED_BREAKS = 'breaks-unmasked.csv';
 
 /**
- * Returns the {@link PARTY_FILES} by name. They show only this party's pairs, and the counterparty's rows as this
+ * Returns the {@link PARTY_FILES} by name, and the document of each result. They show only this party's pairs, and the counterparty's rows as this
  * party would book them. Sensitive values are masked, except in `matched.csv`, which like `reconciled.csv` is the
  * result itself.
  *
@@ -49,32 +58,42 @@ export function partyFiles(
   const files = new Map<string, string | Iterable<string>>([
     ['matched.csv', matchedCsv(findings)],
     ['breaks.csv', breaksCsv(findings, true)],
-    ['suggestions.csv', suggestionsCsv(findings)],
+    ['proposals.csv', proposalsCsv(findings)],
+    ['withdrawn.csv', withdrawnCsv(findings)],
+    ['cleared.csv', clearedCsv(findings)],
+    ['balances.json', balancesJson(findings)],
+    [PROOFS_FILE, proofLines(findings.rules, period.pairs)],
     ['report.html', partyPage(findings)],
   ]);
-  if (period.sealed) files.set(PROOFS_FILE, proofLines(findings.rules, findings.outcomes, period.sealed));
+  for (const [i, { rules, counterparty, period: number }] of findings.outcomes.entries())
+    files.set(
+      `pair-${counterparty.replace(/[^\p{L}\p{N}._-]/gu, encodeURIComponent)}-${number}.json`,
+      jsonText(pairResultDocument(rules, period.pairs[i]!)),
+    );
   if (style.unmaskedBreaks && hasSensitive(period.schema))
     files.set(UNMASKED_BREAKS, breaksCsv(findings, false));
   return files;
 }
 
-/** A match, break or suggestion, with the cells that describe it. */
-type Entry = readonly [rows: PairedRows, ...cells: string[]];
+/** A match, break or proposal, with the cells that describe it. */
+type Entry = readonly [rows: PairedRows & { id?: string }, ...cells: string[]];
 
 /** Returns the cell of the `status` column, or no cell if the rules name no statuses. */
 const statusCell = ({ statuses }: MatchingRules, text = ''): string[] => (statuses ? [text] : []);
 
 function matchedCsv(findings: PartyFindings): Iterable<string> {
   const heads = ['match', 'kind', ...statusCell(findings.rules, 'status'), 'pass'];
-  return sideBySide(findings, heads, matchEntries(findings), false);
+  return sideBySide(findings, heads, matchEntries(findings), { isMasked: false, hasIds: true });
 }
 
 function* matchEntries({ rules, outcomes }: PartyFindings): Generator<Entry> {
   const status = statusCell(rules, rules.statuses?.reconciled);
   for (const outcome of outcomes)
-    for (const match of outcome.matches.matches)
-      if (match.kind !== 'with-differences')
-        yield [pairedRows(rules, outcome, match), match.kind, ...status, passName(rules, match)];
+    for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+      const paired: Entry[0] = pairedRows(rules, outcome, match);
+      paired.id = `${outcome.counterparty}/${outcome.period}/${leaf}`;
+      yield [paired, match.kind, ...status, passName(outcome.rules, match)];
+    }
 }
 
 const fieldNames = ({ rules }: PartyFindings, { differences }: PairedRows): string =>
@@ -92,12 +111,54 @@ function breaksCsv(findings: PartyFindings, isMasked: boolean): Iterable<string>
     ],
   );
   const heads = ['break', 'kind', ...statusCell(rules, 'status'), 'age_days', 'fields'];
-  return sideBySide(findings, heads, entries, isMasked);
+  return sideBySide(findings, heads, entries, { isMasked });
 }
 
-function suggestionsCsv(findings: PartyFindings): Iterable<string> {
-  const entries = findings.suggestions.map((each): Entry => [each, each.reason, fieldNames(findings, each)]);
-  return sideBySide(findings, ['suggestion', 'reason', 'fields'], entries, true);
+function proposalsCsv(findings: PartyFindings): Iterable<string> {
+  const entries = findings.proposals.map((each): Entry => [each, each.reason, fieldNames(findings, each)]);
+  return sideBySide(findings, ['proposal', 'reason', 'fields'], entries);
+}
+
+function withdrawnCsv(findings: PartyFindings): Iterable<string> {
+  const entries = findings.outcomes.flatMap(({ counterparty, side, withdrawn, rules }) =>
+    withdrawn.map((match): Entry => {
+      const asBooked = (rows: readonly SharedRow[]) => rows.map((row) => sharedRow(rules, row, side));
+      const ours = asBooked(match[side]).map((values) => ({ id: '', counterparty, values }));
+      const id = `${counterparty}/${match.period}/${match.leaf}`;
+      const paired = { id, counterparty, ours, theirs: asBooked(match[otherSide(side)]), differences: [] };
+      return [paired, match.by, match.byHand ? 'unmatched' : 'changed'];
+    }),
+  );
+  return sideBySide(findings, ['withdrawal', 'by', 'reason'], entries, { hasIds: true });
+}
+
+function clearedCsv(findings: PartyFindings): Iterable<string> {
+  const entries = findings.book.pairs
+    .flatMap(({ clearings }) => [...clearings.values()])
+    .sort((a, b) => a.ours[0]!.order - b.ours[0]!.order)
+    .map(
+      (each): Entry => [
+        { ...each, theirs: [], differences: [] },
+        each.kind === 'offset' ? 'offset' : 'written-off',
+      ],
+    );
+  return sideBySide(findings, ['clearing', 'kind'], entries);
+}
+
+/** Like `matched.csv`, this is the result itself, and is not masked. */
+function balancesJson({ rules, book, checks }: PartyFindings): string {
+  const inText = (each: { readonly currency: string | null }) =>
+    Object.fromEntries(
+      Object.entries(each).map(([name, value]: [string, unknown]) => [
+        name,
+        typeof value === 'bigint' ? formatAmount(rules, value, each.currency) : value,
+      ]),
+    );
+  return jsonText({
+    version: 1,
+    balances: book.balances().map(({ outdated, ...each }) => inText(each)),
+    checks: checks.map(({ isFirst, ...each }) => inText(each)),
+  });
 }
 
 /** Wraps a formatter so that it runs once for a run of equal values, of which sorted rows have many. */
@@ -116,17 +177,13 @@ function rememberingLast<T>(format: (value: T) => string): (value: T) => string 
  * takes as many lines as its longer side, and has its difference only in the first, so every column can be summed.
  */
 function* sideBySide(
-  { rules, lineOf }: PartyFindings,
+  { rules }: PartyFindings,
   heads: readonly string[],
   entries: Iterable<Entry>,
-  isMasked: boolean,
+  { isMasked = true, hasIds = false } = {},
 ): Generator<string> {
-  const { fields, shared } = rules;
+  const { fields, shared, currency } = rules;
   const own = [...fields.keys()].filter((field) => field !== rules.counterparty);
-  const text = (field: number, value: Value = null): string => {
-    const cell = isMasked ? maskedText(rules, field, value) : formatValue(fields[field]!, value);
-    return typeof value === 'string' ? neutralise(cell) : cell;
-  };
   yield csvLine([
     ...heads,
     'counterparty',
@@ -134,26 +191,38 @@ function* sideBySide(
     'line',
     ...own.map((field) => `our_${fields[field]!.name}`),
     ...shared.map((field) => `their_${fields[field]!.name}`),
+    ...(hasIds ? ['id'] : []),
   ]);
-  const columnOf = (field: number) =>
-    rememberingLast((value: Value | undefined) => csvCell(text(field, value)));
-  const ourColumns = own.map((field) => ({ field, cell: columnOf(field) }));
-  const theirColumns = shared.map((field) => ({ field, cell: columnOf(field) }));
-  const differenceCell = columnOf(rules.amount);
+  // Rows are sorted, and most equal their partners, so a cell is often that of the row before.
+  let last: SharedRow = [];
+  const cells: string[] = [];
+  const cellsOf = (row: SharedRow | undefined, columns: readonly number[]): string => {
+    if (!row) return ','.repeat(columns.length);
+    const isOtherCurrency = currency !== null && row[currency] !== last[currency];
+    for (const field of own) {
+      if (row[field] === last[field] && !isOtherCurrency) continue;
+      const text = (isMasked ? maskedCell : formatCell)(rules, row, field);
+      cells[field] = `,${typeof row[field] === 'string' ? csvCell(neutralise(text)) : text}`;
+    }
+    last = row;
+    return columns.reduce((line, field) => line + cells[field], '');
+  };
   const labelCells = heads.map(() => rememberingLast((label: string) => csvCell(neutralise(label))));
   let number = 0;
-  for (const [paired, ...described] of entries) {
-    const { counterparty, ours, theirs } = paired;
-    const name = isMasked ? maskedRole(rules, rules.counterparty, counterparty) : counterparty;
+  for (const entry of entries) {
+    const [paired] = entry;
+    const { counterparty, ours, theirs, id } = paired;
+    const masked = (text: string) => (isMasked ? maskedRole(rules, rules.counterparty, text) : text);
     let start = String(++number);
-    for (const [i, label] of [...described, name].entries()) start += `,${labelCells[i]!(label)}`;
-    for (let i = 0; i < Math.max(ours.length, theirs.length); i++) {
-      const row = ours[i];
-      const difference = i === 0 ? differenceCell(differenceOf(rules, paired)) : '';
-      const cells = [start, difference, row && lineOf ? String(lineOf(row)) : ''];
-      for (const { field, cell } of ourColumns) cells.push(cell(row?.values[field]));
-      for (const { field, cell } of theirColumns) cells.push(cell(theirs[i]?.[field]));
-      yield `${cells.join(',')}\n`;
-    }
+    for (let i = 1; i < entry.length; i++) start += `,${labelCells[i]!(entry[i] as string)}`;
+    start += `,${labelCells[0]!(masked(counterparty))}`;
+    const end = hasIds ? `,${csvCell(neutralise(masked(id!)))}\n` : '\n';
+    const amount = differenceOf(rules, paired);
+    const difference =
+      amount === null
+        ? ''
+        : (isMasked ? maskedAmount : formatAmount)(rules, amount, currencyOf(rules, paired));
+    for (let i = 0; i < Math.max(ours.length, theirs.length); i++)
+      yield `${start},${i === 0 ? difference : ''},${ours[i]?.line ?? ''}${cellsOf(ours[i]?.values, own)}${cellsOf(theirs[i], shared)}${end}`;
   }
 }

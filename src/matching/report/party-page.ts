@@ -10,19 +10,19 @@ import { type ColumnHead, dataTable, numberCell, rowsWithin } from '../../report
 import { fewNames } from '../../report/text/findings.js';
 import { counted, grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
-import { BREAK_KINDS } from '../core/open-items.js';
+import { BREAK_KINDS, type Proposal } from '../core/book/types.js';
 import type { SharedRow } from '../core/types.js';
 import { amountCell, balanceSection, toleratedSums } from './balance-section.js';
 import {
   type AgedBreak,
   breakStatus,
+  currencyOf,
   differenceOf,
   hasAges,
+  maskedCell,
   maskedRole,
-  maskedText,
   type PairedRows,
   type PartyFindings,
-  type Suggestion,
 } from './party-period.js';
 import {
   agesFigure,
@@ -34,7 +34,7 @@ import {
   rowsOf,
 } from './rates.js';
 
-/** The size limit of the table rows for one kind of break, and for the suggestions, in characters of HTML. */
+/** The size limit of the table rows for one kind of break, and for the proposals, in characters of HTML. */
 const MAX_MARKUP = 300_000;
 /** The most rows of one side of a group that are shown. */
 const MAX_GROUP = 8;
@@ -42,7 +42,8 @@ const MAX_GROUP = 8;
 const MAX_TEXT = 80;
 
 const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
-  changed: 'the row was matched earlier, and our export now has other values',
+  withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
+  'withdrawal-requested': 'the counterparty wants to withdraw this old match, which needs our consent',
   'with-differences': 'both parties have the key, but the marked fields are not within tolerance',
   ambiguous: 'several unequal rows fit equally well, so none was chosen',
   unpaired: 'only one party has the row',
@@ -50,7 +51,10 @@ const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
   outside: 'the counterparty is not one of the other members',
 };
 
-const REASONS: Readonly<Record<Suggestion['reason'], string>> = {
+/** The reason for each kind of proposal, in words. */
+export const REASONS: Readonly<Record<Proposal['reason'], string>> = {
+  pass: 'the rules are not sure',
+  worse: 'worse than the withdrawn match',
   typo: 'a likely typo',
   'same-amount': 'the same amount',
   sum: 'the amounts add up',
@@ -58,7 +62,7 @@ const REASONS: Readonly<Record<Suggestion['reason'], string>> = {
 
 /** Renders the HTML page of a party's period. */
 export function partyPage(findings: PartyFindings): string {
-  const { schema, party, members, today, notices = [] } = findings;
+  const { schema, book, members, today, notices = [] } = findings;
   const rates = ratesByCounterparty(findings);
   const passes = passesFigure(findings, sumOf(rates, rowsOf));
   const counterparties =
@@ -70,12 +74,12 @@ export function partyPage(findings: PartyFindings): string {
     ...plot('passes', 'Match rate by pass', passes),
     ...plot('counterparties', 'Match rate by counterparty', counterparties),
     { id: 'open', title: 'Breaks', content: breaksSection(findings) },
-    { id: 'suggestions', title: 'Suggestions', content: suggestionsSection(findings) },
+    { id: 'proposals', title: 'Proposals', content: proposalsSection(findings) },
     ...plot('ages', `Ages on ${formatDay(today)}`, ages),
     { id: 'balances', title: 'Balance proof', content: balanceSection(findings) },
     ...(notices.length > 0 ? [{ id: 'notices', title: 'Notices', content: bulletList(notices) }] : []),
   ];
-  const title = `${schema.name}: ${party}`;
+  const title = `${schema.name}: ${book.bank}`;
   const first = html`<h1>${title}</h1>${overview(findings, rates)}`;
   return pageShell({ title, first, sections, figures: [passes, counterparties, ages] });
 }
@@ -84,7 +88,8 @@ const sumOf = <T>(list: readonly T[], count: (each: T) => number): number =>
   list.reduce((sum, each) => sum + count(each), 0);
 
 function overview(findings: PartyFindings, rates: readonly CounterpartyRate[]): Html {
-  const { rules, party, members, period, outcomes, breaks } = findings;
+  const { rules, members, period, outcomes, breaks, checks } = findings;
+  const party = findings.book.bank;
   const confirmed = new Set(outcomes.map(({ counterparty }) => counterparty));
   const others = members.filter((member) => member !== party);
   const unconfirmed = others.filter((member) => !confirmed.has(member));
@@ -102,6 +107,13 @@ function overview(findings: PartyFindings, rates: readonly CounterpartyRate[]): 
     [grouped(sumOf(rates, (rate) => rate.theirOpen)), 'of their rows without a partner'],
   ];
   if (outside > 0) tiles.push([grouped(outside), 'more rows, whose counterparty is not a member']);
+  const withdrawn = sumOf(outcomes, (each) => each.withdrawn.length);
+  const unknown = sumOf(outcomes, (each) => each.unknown);
+  if (withdrawn > 0) tiles.push([grouped(withdrawn), 'withdrawn: see withdrawn.csv']);
+  if (unknown > 0) tiles.push([grouped(unknown), 'of their withdrawals named no match, and were ignored']);
+  const unbalanced = checks.some(({ unexplained }) => unexplained)
+    ? html`<p class="bad">The book does not end at the stated balance: see the balance proof.</p>`
+    : [];
   const [tolerated, ...more] = toleratedSums(findings);
   const elsewhere = more.length > 0 ? `, and more in ${counted(more.length, 'currency', 'currencies')}` : '';
   if (tolerated) tiles.push([tolerated, `is the sum of tolerated differences${elsewhere}`]);
@@ -110,8 +122,8 @@ function overview(findings: PartyFindings, rates: readonly CounterpartyRate[]): 
       ? html`<p class="verdict good">✔ No breaks</p>`
       : html`<p class="verdict odd">${counted(breaks.length, 'break')}</p>`;
   return html`<p class="soft">The rows of ${party} against those of ${others.length === 1 ? others[0]! : `${others.length} other members`}. Their rows are shown as ${party} would book them.</p>
-<p class="soft">${period === null ? DRY_RUN_NOTE : `Period ${period}. seal.json proves which pairs are confirmed.`}</p>
-${verdict}${unconfirmed.length === 0 ? [] : html`<p class="bad">No result is confirmed with ${fewNames(unconfirmed)}, so those rows stay open.</p>`}${tileList(tiles)}`;
+<p class="soft">${period === null ? DRY_RUN_NOTE : `Reading ${period}. The files pair-….json are its co-signed results.`}</p>
+${verdict}${unbalanced}${unconfirmed.length === 0 ? [] : html`<p class="bad">No result is confirmed with ${fewNames(unconfirmed)}, so those rows stay open.</p>`}${tileList(tiles)}`;
 }
 
 /** Returns whether a value needs no mention: it is empty, the counterparty, or of the party's only account. */
@@ -126,18 +138,18 @@ function sideCell(
   findings: PartyFindings,
   rows: readonly SharedRow[],
   marked: readonly number[],
-  lineAt?: (index: number) => number,
+  lines: readonly (number | undefined)[] = [],
 ): Html {
   const { rules } = findings;
   const items = rows.slice(0, MAX_GROUP).map((row, i) => {
     const parts = rules.fields.flatMap(({ name }, field) => {
       const isMarked = marked.includes(field);
       if (!isMarked && isImplied(findings, field, row[field]!)) return [];
-      const text = clipped(maskedText(rules, field, row[field]!), MAX_TEXT) || '(empty)';
+      const text = clipped(maskedCell(rules, row, field), MAX_TEXT) || '(empty)';
       const value = field === rules.amount ? groupedText(text) : text;
       return html`<span><i>${name}</i> ${isMarked ? html`<mark>${value}</mark>` : value}</span> `;
     });
-    return html`<li>${parts}${lineAt ? html`<span><i>line</i> ${lineAt(i)}</span>` : []}</li>`;
+    return html`<li>${parts}${lines[i] ? html`<span><i>line</i> ${lines[i]}</span>` : []}</li>`;
   });
   const rest = rows.length - items.length;
   if (rows.length === 0) return html`<td></td>`;
@@ -155,11 +167,12 @@ const namesCounterparty = (members: readonly string[], entries: readonly PairedR
   members.length > 2 || entries.some(({ counterparty }) => !members.includes(counterparty));
 
 function pairedCells(findings: PartyFindings, paired: PairedRows, hasName: boolean): Html {
-  const { rules, lineOf } = findings;
+  const { rules } = findings;
   const { counterparty, ours, theirs, differences } = paired;
   const name = clipped(maskedRole(rules, rules.counterparty, counterparty), MAX_TEXT);
   const values = ours.map((row) => row.values);
-  return html`${hasName ? html`<td>${name}</td>` : []}${sideCell(findings, values, differences, lineOf && ((i) => lineOf(ours[i]!)))}${sideCell(findings, theirs, differences)}${amountCell(rules, differenceOf(rules, paired))}`;
+  const lines = ours.map(({ line }) => line);
+  return html`${hasName ? html`<td>${name}</td>` : []}${sideCell(findings, values, differences, lines)}${sideCell(findings, theirs, differences)}${amountCell(rules, differenceOf(rules, paired), currencyOf(rules, paired))}`;
 }
 
 /** Renders as many entries as fit into {@link MAX_MARKUP}. */
@@ -204,18 +217,19 @@ function breaksSection(findings: PartyFindings): Html {
 ${dataTable(heads, rows, 'Breaks', { id: 'breaks', isLong: true, stacks: true })}${cut}`;
 }
 
-function suggestionsSection(findings: PartyFindings): Html {
-  const { suggestions, hasAllSuggestions, members } = findings;
-  const limit = hasAllSuggestions ? '' : ' The search stopped at its limit, so there may be more.';
-  if (suggestions.length === 0) return html`<p>None.${limit}</p>`;
-  const hasName = namesCounterparty(members, suggestions);
+function proposalsSection(findings: PartyFindings): Html {
+  const { proposals, outcomes, members } = findings;
+  const limit = outcomes.every(({ matches }) => matches.hasAllProposals)
+    ? ''
+    : ' The search stopped at its limit, so there may be more.';
+  if (proposals.length === 0) return html`<p>None.${limit}</p>`;
+  const hasName = namesCounterparty(members, proposals);
   const rows = boundedRows(
-    suggestions,
+    proposals,
     (each) => html`<tr><td>${REASONS[each.reason]}</td>${pairedCells(findings, each, hasName)}</tr>`,
   );
-  const heads = ['Why', ...pairedHeads(findings, suggestions)];
-  const cut =
-    rows.length < suggestions.length ? ` suggestions.csv has all ${grouped(suggestions.length)}.` : '';
-  return html`${dataTable(heads, rows, 'Suggestions', { isLong: true, stacks: true })}
-<p class="soft">These open rows may belong together. They are not matched or signed, and are still among the breaks.${cut}${limit}</p>`;
+  const heads = ['Why', ...pairedHeads(findings, proposals)];
+  const cut = rows.length < proposals.length ? ` proposals.csv has all ${grouped(proposals.length)}.` : '';
+  return html`${dataTable(heads, rows, 'Proposals', { isLong: true, stacks: true })}
+<p class="soft">These open rows may belong together. They stay among the breaks until a person confirms them.${cut}${limit}</p>`;
 }

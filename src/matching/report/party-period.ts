@@ -2,44 +2,41 @@
 
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { formatValue, type Value } from '../../data/schema/value.js';
+import type { Value } from '../../data/schema/value.js';
 import type { ClosingBalance } from '../../sources/source-row.js';
-import { type BalanceProof, balanceProofs } from '../core/balance-proof.js';
-import { type IndexedSuggestion, suggestMatches } from '../core/matcher/suggest.js';
-import { BREAK_KINDS, type ItemBreak, OpenItems } from '../core/open-items.js';
+import type { BalanceProof } from '../core/balance-proof.js';
+import type { Book } from '../core/book/book.js';
+import type { BalanceCheck } from '../core/book/checks.js';
+import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
+import type { CoSignedPair } from '../core/pair/result.js';
 import { otherSide, ownFields, sharedRow } from '../core/rows.js';
-import type { BookRow, BothSides, IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
-import type { SealedPairs } from './proofs-file.js';
+import type { BothSides, IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
 
-/** One period of bilateral matching, as one party knows it. */
+/** One reading of a party's export, with its results. */
 export interface PartyPeriod {
   readonly schema: Schema;
-  /** The name of the party. */
-  readonly party: string;
+  /** The party's book, in which the results have taken effect. */
+  readonly book: Book;
   /** The names of all members, with this party. */
   readonly members: readonly string[];
-  /** The number of the period, or null for a dry run. */
+  /** The number of a node's reading, or null for a dry run. */
   readonly period: number | null;
-  /** The party's confirmed results. */
-  readonly outcomes: readonly PairOutcome[];
-  /** The seal and the signed results behind `outcomes`. Without them, the party can issue no receipts. */
-  readonly sealed?: SealedPairs | undefined;
-  /** A node's open items, after the results were applied. For a single period, all rows of the party instead. */
-  readonly rows: OpenItems | readonly BookRow[];
+  /** The results since the party's last report. */
+  readonly pairs: readonly CoSignedPair[];
+  /** Returns the rules under which a result was signed. By default they are the book's. */
+  readonly rulesOf?: (pair: CoSignedPair) => MatchingRules;
   /** The day on which ages are taken, in days since 1970-01-01. By default it is the latest date of a row. */
   readonly today?: bigint | undefined;
-  /** The closing balances that the party's source states: `Book.balances`. */
+  /** The closing balances that the party's source states. */
   readonly balances?: readonly ClosingBalance[] | undefined;
   /** Those of the counterparty, with its signs, if two parties' files were read together. */
   readonly theirBalances?: readonly ClosingBalance[] | undefined;
   /** The notices from reading the party's source. */
   readonly notices?: readonly string[] | undefined;
-  /** Returns the line of one of the party's rows in its source. */
-  readonly lineOf?: ((row: BookRow) => number) | undefined;
 }
 
 /** Rows of both parties that are shown side by side, in this party's orientation. */
@@ -53,49 +50,41 @@ export interface AgedBreak extends Omit<ItemBreak, 'since'> {
   readonly size: bigint;
 }
 
-/** Open rows that may belong together. */
-export type Suggestion = PairedRows & Pick<IndexedSuggestion, 'reason'>;
-
 /** A party's period with its findings. */
 export interface PartyFindings extends PartyPeriod {
   readonly rules: MatchingRules;
   readonly today: bigint;
+  /** The outcome of each of `pairs`, with its rules. */
+  readonly outcomes: readonly (PairOutcome & { readonly rules: MatchingRules })[];
   /** The breaks by kind, and within a kind the oldest and then the largest first. */
   readonly breaks: readonly AgedBreak[];
-  readonly suggestions: readonly Suggestion[];
-  /** False if the search for suggestions used up its steps for some pair. */
-  readonly hasAllSuggestions: boolean;
+  readonly proposals: readonly Proposal[];
   readonly proofs: readonly (BalanceProof & { readonly counterparty: string })[];
+  readonly checks: readonly BalanceCheck[];
 }
 
-/** Lists a party's breaks, suggestions and balance proofs. */
+/** Lists a party's breaks, proposals and balance proofs. */
 export function partyFindings(period: PartyPeriod): PartyFindings {
-  const { outcomes, rows, members } = period;
-  const rules = matchingRules(period.schema);
-  const isCarried = rows instanceof OpenItems;
-  const breaks = isCarried ? rows.breaks(members) : singlePeriodBreaks(rules, period, rows);
+  const { book, members, pairs, rulesOf } = period;
+  const { rules } = book;
+  const outcomes = pairs.map((pair) => ({ ...pair.outcome, rules: rulesOf?.(pair) ?? rules }));
+  const breaks = book.breaks(members);
   const today = period.today ?? latestDay(rules, outcomes, breaks);
-  const proofs = isCarried
-    ? [...rows.balances(today)]
-    : outcomes.map((outcome) => [outcome.counterparty, balanceProofs(rules, outcome, today)] as const);
-  const searches = outcomes.map((outcome) => ({
-    outcome,
-    ...suggestMatches(rules, outcome.rows, outcome.matches),
-  }));
   return {
     ...period,
     rules,
     today,
+    outcomes,
     breaks: breaks.map((each) => withFigures(rules, each, today)).sort(compareBreaks),
-    suggestions: searches.flatMap(({ outcome, suggestions }) =>
-      suggestions.map((each) => ({ ...pairedRows(rules, outcome, each), reason: each.reason })),
+    proposals: book.proposals(),
+    proofs: book.pairs.flatMap((pair) =>
+      (pair.proofs(today) ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
     ),
-    hasAllSuggestions: searches.every(({ isComplete }) => isComplete),
-    proofs: proofs.flatMap(([counterparty, list]) => list.map((proof) => ({ ...proof, counterparty }))),
+    checks: book.checks(),
   };
 }
 
-/** Looks up the rows of a match or a suggestion, and turns them to this party's orientation. */
+/** Looks up the rows of a match or a proposal, and turns them to this party's orientation. */
 export function pairedRows(
   rules: MatchingRules,
   { counterparty, side, rows, ownRows }: PairOutcome,
@@ -111,31 +100,6 @@ export function pairedRows(
 }
 
 type Break = Omit<ItemBreak, 'since'>;
-
-/** Lists what `OpenItems` would after its first period, without the cost of fingerprinting every matched row. */
-function singlePeriodBreaks(rules: MatchingRules, period: PartyPeriod, rows: readonly BookRow[]): Break[] {
-  const breaks: Break[] = [];
-  for (const outcome of period.outcomes) {
-    const add = (kind: Break['kind'], indexes: Parameters<typeof pairedRows>[2]) =>
-      breaks.push({ ...pairedRows(rules, outcome, indexes), kind });
-    for (const match of outcome.matches.matches)
-      if (match.kind === 'with-differences') add(match.kind, match);
-    for (const kind of ['ambiguous', 'unpaired'] as const) {
-      const { first, second } = outcome.matches[kind];
-      for (const index of first) add(kind, { first: [index], second: [], differences: [] });
-      for (const index of second) add(kind, { first: [], second: [index], differences: [] });
-    }
-  }
-  const confirmed = new Set(period.outcomes.map(({ counterparty }) => counterparty));
-  const others = new Set(period.members.filter((member) => member !== period.party));
-  for (const row of rows) {
-    const { counterparty } = row;
-    if (confirmed.has(counterparty)) continue;
-    const kind = others.has(counterparty) ? 'unconfirmed' : 'outside';
-    breaks.push({ kind, counterparty, ours: [row], theirs: [], differences: [] });
-  }
-  return breaks;
-}
 
 /** Returns the latest date of the party's own rows, so that a counterparty cannot age them with a false date. */
 function latestDay(
@@ -180,9 +144,21 @@ const compareBreaks = (a: AgedBreak, b: AgedBreak): number =>
   (b.age ?? 0) - (a.age ?? 0) ||
   compareValues(b.size, a.size);
 
-/** Formats a value of a field, or the placeholder if the field is sensitive. */
-export const maskedText = ({ fields }: MatchingRules, field: number, value: Value): string =>
-  redactValue(fields[field], formatValue(fields[field]!, value));
+/** Formats a field of a row, or the placeholder if the field is sensitive. */
+export const maskedCell = (rules: MatchingRules, row: SharedRow, field: number): string =>
+  field === rules.amount
+    ? maskedAmount(rules, row[field] as bigint, row[rules.currency ?? -1] ?? null)
+    : redactValue(rules.fields[field], formatCell(rules, row, field));
+
+/** Formats an amount in the same way. The number of its decimals must not give a sensitive currency away. */
+export function maskedAmount(rules: MatchingRules, amount: bigint | null, currency: Value): string {
+  const shown = rules.fields[rules.currency ?? -1]?.sensitive ? null : currency;
+  return redactValue(rules.fields[rules.amount], amount === null ? '' : formatAmount(rules, amount, shown));
+}
+
+/** Returns the currency of the first of some rows, or null if the rules have none. */
+export const currencyOf = ({ currency }: MatchingRules, { ours, theirs }: PairedRows): Value =>
+  currency === null ? null : (ours[0]?.values ?? theirs[0]!)[currency]!;
 
 /** Masks a text that comes from the field with a role, such as the account. The rules may have no such field. */
 export const maskedRole = ({ fields }: MatchingRules, field: number | null, text: string | null): string =>
@@ -190,10 +166,12 @@ export const maskedRole = ({ fields }: MatchingRules, field: number | null, text
 
 /** Returns the status that the rules give a kind of break. It is empty for rows that were not offered for pairing. */
 export function breakStatus({ statuses }: MatchingRules, kind: AgedBreak['kind']): string {
-  if (statuses === null || kind === 'outside' || kind === 'changed') return '';
+  if (statuses === null || kind === 'outside' || kind.startsWith('withdraw')) return '';
   return kind === 'with-differences' ? statuses.withDifferences : statuses.unpaired;
 }
 
 /** Returns the name of the pass that found a match. */
-export const passName = ({ passes }: MatchingRules, { kind, pass }: IndexedMatch): string =>
-  pass === null ? kind : passes[pass]!.name;
+export const passName = (
+  { passes }: MatchingRules,
+  { kind, pass }: Pick<IndexedMatch, 'kind' | 'pass'>,
+): string => (pass === null ? kind : passes[pass]!.name);

@@ -39,8 +39,8 @@ export function ratesByCounterparty({ outcomes, breaks }: PartyFindings): Counte
   for (const { counterparty, side, matches } of outcomes)
     for (const match of matches.matches)
       if (match.kind !== 'with-differences') rateOf(counterparty).reconciled += match[side].length;
-  for (const { kind, counterparty, ours, theirs } of breaks) {
-    if (kind === 'outside' || kind === 'changed') continue;
+  for (const { kind, counterparty, ours, theirs, match } of breaks) {
+    if (kind === 'outside' || match) continue;
     const rate = rateOf(counterparty);
     rate[kind === 'with-differences' ? 'withDifferences' : 'open'] += ours.length;
     if (kind !== 'with-differences') rate.theirOpen += theirs.length;
@@ -76,10 +76,10 @@ export function passesFigure({ rules, outcomes }: PartyFindings, total: number):
   const names = ['exact', ...rules.passes.map(({ name }) => name)];
   const passes = new Map(names.map((name) => [name, 0]));
   let open = total;
-  for (const { side, matches } of outcomes)
+  for (const { side, matches, rules: signedUnder } of outcomes)
     for (const match of matches.matches) {
       if (match.kind === 'with-differences') continue;
-      const name = passName(rules, match);
+      const name = passName(signedUnder, match);
       passes.set(name, (passes.get(name) ?? 0) + match[side].length);
       open -= match[side].length;
     }
@@ -133,7 +133,7 @@ export function agesFigure({ rules, breaks, today }: PartyFindings): Figure | nu
   const ours = bars.map(() => 0);
   const theirs = bars.map(() => 0);
   const bandOf = (day: unknown): number => AGE_BANDS.filter((days) => today - (day as bigint) > days).length;
-  for (const each of breaks) {
+  for (const each of breaks.filter(({ match }) => !match)) {
     for (const { values } of each.ours) ours[bandOf(values[rules.date!])]!++;
     for (const values of each.theirs) theirs[bandOf(values[rules.date!])]!++;
   }

@@ -54,7 +54,9 @@ export interface ReviewView {
 }
 
 const REVIEW_STYLE = html`${STYLE}
-html { scroll-padding: 4rem 0 48vh; } main { padding-bottom: 50vh; }
+html { scroll-padding-top: 3rem; }
+/* The ticked rows must not cover the row that has the focus. */
+html:has(.open) { scroll-padding-bottom: 48vh; padding-bottom: 45vh; }
 .bar { display: flex; flex-wrap: wrap; gap: .5rem; align-items: center; margin: 0 0 .7rem; }
 .bar h1, .bar h2 { margin: 0 auto 0 0; } .bar h2 { font-size: 1rem; }
 kbd { padding: 0 .35rem; border: 1px solid var(--line); border-radius: .25rem; color: var(--soft); font-size: .8rem; }
@@ -62,11 +64,10 @@ kbd { padding: 0 .35rem; border: 1px solid var(--line); border-radius: .25rem; c
 #said { position: sticky; top: 0; z-index: 1; min-height: 2.3rem; margin: 0; padding: .4rem 0; background: var(--page); }
 article { margin: 0 0 .8rem; padding: .8rem 1.1rem; background: var(--card); border: 1px solid var(--line); border-radius: .6rem; }
 article[data-entry]:focus-within, tr:focus-within { outline: 2px solid var(--blue); outline-offset: -2px; }
-article p { margin: .5rem 0 0; }
-.compared th, .compared td { padding-block: .15rem; } .compared td { width: 40%; } .compared tr:last-child th[scope="row"] { border: 0; }
+.compared th, .compared td { padding-block: .15rem; } .compared tr:last-child th[scope="row"] { border: 0; }
+.compared { table-layout: fixed; } .compared th { white-space: normal; overflow-wrap: anywhere; } .compared th:first-child { width: 28%; }
 .compared td div + div { border-top: 1px dotted var(--line); }
 .open td { white-space: nowrap; } .open td:last-child { white-space: normal; min-width: 12rem; }
-mark { text-decoration: underline; }
 #selection article { position: fixed; inset: auto 0 0; max-width: 71.5rem; max-height: 45vh; margin: auto; overflow: auto; box-shadow: 0 0 1rem var(--shade); }
 `;
 
@@ -113,7 +114,7 @@ const filledFields = (
   { shared, unshared, counterparty }: MatchingRules,
   rows: readonly SharedRow[],
 ): number[] =>
-  [...shared, ...unshared].filter(
+  [...shared, ...unshared.toSorted((a, b) => a - b)].filter(
     (field) => field !== counterparty && rows.some((row) => row[field] !== null),
   );
 
@@ -149,7 +150,7 @@ function comparison({ rules, names }: ReviewView, entry: Entry): Html {
     (name, side) => html`<th scope="col">${name}, ${counted(sides[side]!.length, 'row')}</th>`,
   );
   return html`<div class="bar"><h2>${entry.title}</h2>${buttons}${entry.id === '' ? button('untick', '', 'Clear', 'Escape') : ''}</div>
-<table class="compared"><thead><tr><th scope="col">Field</th>${heads}</tr></thead><tbody>${lines}</tbody></table><p class="soft">${totals}</p>`;
+<p class="soft">${totals}</p><table class="compared"><thead><tr><th scope="col">Field</th>${heads}</tr></thead><tbody>${lines}</tbody></table>`;
 }
 
 /** Renders entries of one row each as a table, in which they can be ticked. */

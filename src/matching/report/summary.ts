@@ -5,27 +5,35 @@ import { drawTable, label, PAGE_WIDTH } from '../../report/text/layout.js';
 import { byteSize, counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
 import { printable } from '../../report/text/printable.js';
-import type { BookRow, MatchKind, PairOutcome } from '../core/types.js';
+import type { Book } from '../core/book/book.js';
+import { reconcilingMatches } from '../core/pair/body.js';
+import { bothSides } from '../core/rows.js';
+import type { MatchKind, PairOutcome } from '../core/types.js';
 import { rateText } from './rates.js';
 
 /** The most parties that the terminal lists. */
 const MAX_LISTED = 12;
 
 const UNCONFIRMED_NOTE =
-  'All rows of an unconfirmed pair count as unpaired. `concordat verify` names those pairs.';
+  'All rows of an unconfirmed pair count as unpaired. Each party’s report names those pairs.';
 
-/** A party's rows, and its confirmed results. */
+/** A party's book, and its results of this run. */
 export interface PartyResults {
   readonly name: string;
   readonly adversary: string | null;
-  readonly rows: readonly BookRow[];
+  readonly book: Book;
   readonly outcomes: readonly PairOutcome[];
 }
 
 /** The counts of a period. Each match counts once, and each row in one place. */
 export interface MatchingCounts {
-  readonly matches: Readonly<Record<'exact' | 'withinTolerance' | 'withDifferences' | 'grouped', number>>;
-  /** `unpaired` includes the rows of pairs that are not confirmed. */
+  readonly matches: Readonly<
+    Record<
+      'exact' | 'withinTolerance' | 'withDifferences' | 'grouped' | 'manual' | 'proposed' | 'withdrawn',
+      number
+    >
+  >;
+  /** `total` has the newly matched and the open rows. `unpaired` includes those of pairs that are not confirmed. */
   readonly rows: Readonly<Record<'total' | 'unpaired' | 'ambiguous' | 'outsideConsortium', number>>;
   /** The number of each party's rows that face a member, and of those that are reconciled. */
   readonly perParty: readonly {
@@ -36,47 +44,72 @@ export interface MatchingCounts {
   }[];
 }
 
+type Counted = MatchKind | 'proposed' | 'withdrawn';
+
 /** Counts the matches and rows of all parties. A pair counts as its honest party has it. */
 export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts {
   const perParty = new Map(
     parties.map(({ name, adversary }) => [name, { name, adversary, rows: 0, reconciled: 0 }]),
   );
-  const kinds = new Map<MatchKind, number>();
+  const kinds = new Map<Counted, number>();
+  const add = (kind: Counted, count: number) => kinds.set(kind, (kinds.get(kind) ?? 0) + count);
   const rows = { total: 0, unpaired: 0, ambiguous: 0, outsideConsortium: 0 };
   /** The counterparties with which each party's pair has been counted. */
   const counted = new Map(parties.map(({ name }) => [name, new Set<string>()]));
-  for (const { name, outcomes } of parties.filter(({ adversary }) => adversary === null))
-    for (const { counterparty, side, matches } of outcomes) {
+  for (const { name, book, outcomes } of parties.filter(({ adversary }) => adversary === null))
+    for (const [i, outcome] of outcomes.entries()) {
+      const { counterparty, side, matches } = outcome;
       if (counted.get(name)!.has(counterparty)) continue;
+      const { first, second } = bothSides(side, perParty.get(name)!, perParty.get(counterparty)!);
+      const pair = book.pairWith(counterparty);
+      // A review has several results, and a later one may withdraw a match of an earlier one.
+      const isLast = outcomes[i + 1]?.counterparty !== counterparty;
+      add('withdrawn', outcome.withdrawn.length);
+      for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+        if (!isLast && !pair.match({ period: outcome.period, leaf })) continue;
+        add(match.kind, 1);
+        first.reconciled += match.first.length;
+        second.reconciled += match.second.length;
+      }
+      if (!isLast) continue;
       counted.get(name)!.add(counterparty);
       counted.get(counterparty)!.add(name);
-      const [first, second] = side === 'first' ? [name, counterparty] : [counterparty, name];
-      for (const match of matches.matches) {
-        kinds.set(match.kind, (kinds.get(match.kind) ?? 0) + 1);
-        if (match.kind === 'with-differences') continue;
-        perParty.get(first)!.reconciled += match.first.length;
-        perParty.get(second)!.reconciled += match.second.length;
+      const differing = matches.matches.filter(({ kind }) => kind === 'with-differences');
+      add('with-differences', differing.length);
+      add('proposed', pair.proposals().length);
+      for (const open of [...differing, matches.unpaired, matches.ambiguous]) {
+        first.rows += open.first.length;
+        second.rows += open.second.length;
       }
       for (const kind of ['unpaired', 'ambiguous'] as const)
         rows[kind] += matches[kind].first.length + matches[kind].second.length;
     }
-  for (const party of parties)
-    for (const { counterparty } of party.rows) {
-      rows.total++;
-      if (counterparty === party.name || !perParty.has(counterparty)) {
-        rows.outsideConsortium++;
-        continue;
-      }
-      perParty.get(party.name)!.rows++;
-      if (!counted.get(party.name)!.has(counterparty)) rows.unpaired++;
+  for (const { name, book, outcomes } of parties) {
+    const own = perParty.get(name)!;
+    own.rows += own.reconciled;
+    for (const { counterparty, open } of book.pairs.filter(
+      (pair) => !counted.get(name)!.has(pair.counterparty),
+    )) {
+      const { length } = outcomes.find((each) => each.counterparty === counterparty)?.ownRows ?? [
+        ...open.values(),
+      ];
+      const isOutside = counterparty === name || !perParty.has(counterparty);
+      rows[isOutside ? 'outsideConsortium' : 'unpaired'] += length;
+      if (!isOutside) own.rows += length;
     }
-  const count = (kind: MatchKind): number => kinds.get(kind) ?? 0;
+    rows.total += own.rows;
+  }
+  rows.total += rows.outsideConsortium;
+  const count = (kind: Counted): number => kinds.get(kind) ?? 0;
   return {
     matches: {
       exact: count('exact'),
       withinTolerance: count('within-tolerance'),
       withDifferences: count('with-differences'),
       grouped: count('grouped'),
+      manual: count('manual'),
+      proposed: count('proposed'),
+      withdrawn: count('withdrawn'),
     },
     rows,
     perParty: [...perParty.values()],
@@ -99,7 +132,7 @@ function statusCounts(
   statuses: NonNullable<MatchingRules['statuses']>,
   { matches, rows }: MatchingCounts,
 ): string {
-  const reconciled = matches.exact + matches.withinTolerance + matches.grouped;
+  const reconciled = matches.exact + matches.withinTolerance + matches.grouped + matches.manual;
   return [
     `${statuses.reconciled}: ${counted(reconciled, 'match', 'matches')}`,
     `${statuses.withDifferences}: ${counted(matches.withDifferences, 'match', 'matches')}`,
@@ -118,9 +151,9 @@ export function summaryLines(
   const isSound = summary.agreement && violations.length === 0;
   const verdict = isSound
     ? paint[pairs.unconfirmed > 0 ? 'yellow' : 'green'](
-        `✔ Sealed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')} confirmed`,
+        `${pairs.confirmed > 0 ? '✔' : '✘'} Co-signed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')}`,
       )
-    : paint.red(summary.agreement ? '✘ A guarantee was violated' : '✘ The period was not sealed');
+    : paint.red('✘ A pair of honest parties has no common result');
   const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, `  ${verdict}`, ''];
   if (!isSound) return [...heading, ...violations.flatMap((text) => label('Violation', text, paint))];
   const openOf = (party: MatchingCounts['perParty'][number]): number => party.rows - party.reconciled;
@@ -145,7 +178,7 @@ export function summaryLines(
     ...heading,
     ...label(
       'Reconciled',
-      `${grouped(matches.exact)} exact, ${grouped(matches.withinTolerance)} within tolerance, ${grouped(matches.grouped)} grouped`,
+      `${grouped(matches.exact)} exact, ${grouped(matches.withinTolerance)} within tolerance, ${grouped(matches.grouped)} grouped${matches.manual > 0 ? `, ${grouped(matches.manual)} by hand` : ''}`,
       paint,
     ),
     ...label(
@@ -153,6 +186,16 @@ export function summaryLines(
       `${counted(matches.withDifferences, 'match', 'matches')} with differences; ${counted(rows.unpaired, 'row')} unpaired, ${grouped(rows.ambiguous)} ambiguous`,
       paint,
     ),
+    ...(matches.proposed > 0
+      ? label(
+          'Proposed',
+          `${counted(matches.proposed, 'match', 'matches')}, to confirm with --state and --review`,
+          paint,
+        )
+      : []),
+    ...(matches.withdrawn > 0
+      ? label('Withdrawn', counted(matches.withdrawn, 'earlier match', 'earlier matches'), paint)
+      : []),
     ...(pairs.unconfirmed > 0 ? label('', UNCONFIRMED_NOTE, paint) : []),
     ...(statuses ? label('Statuses', statusCounts(statuses, summary), paint) : []),
     ...(rows.outsideConsortium > 0

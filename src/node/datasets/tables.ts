@@ -4,7 +4,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
 import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
-import { type Book, readBook } from '../../sources/book.js';
+import { type ExportedBook, readBook } from '../../sources/book.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
 import type { ReadTable, TableFindings } from '../../sources/table/table-loader.js';
@@ -42,12 +42,17 @@ export function readTableFiles(
  */
 export function readBookFiles(
   schema: Schema,
-  files: readonly TableFile[],
+  files: readonly (TableFile & { readonly cancelledWhere?: readonly string[] })[],
   onProgress: (text: string) => void,
-): Promise<TableReadResult<Book>[]> {
+): Promise<TableReadResult<ExportedBook>[]> {
   return readEach(files, onProgress, async ({ bank, file, dialect }) => {
     const counterparty = files.length === 2 ? files.find((other) => other.bank !== bank)?.bank : undefined;
-    return readBook(schema, await openSource(file, { dialect, schema }), { skipBadRows: true, counterparty });
+    const { cancelledWhere } = files.find((each) => each.file === file)!;
+    return readBook(schema, await openSource(file, { dialect, schema }), {
+      skipBadRows: true,
+      counterparty,
+      cancelledWhere,
+    });
   });
 }
 

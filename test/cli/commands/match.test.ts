@@ -131,6 +131,44 @@ describe('the ready rules', () => {
   });
 });
 
+describe('runs with --state', () => {
+  const state = ['--state', 'state', '--export', 'full'];
+
+  it('report an amended trade as paired with differences at both banks', async () => {
+    folder.write('schema.json', readyRules('derivatives'));
+    const head = 'uti,direction,notional,contract_type,asset_class,executed,effective_date,currency';
+    const book = (name: string, trade: string) =>
+      writeCsv(name, [head, `U1,${trade},SWAP,INTR,2025-01-02T10:00:00Z,2025-01-06,EUR`]);
+    await summary(...state, book('a.csv', 'MAKE,100'), book('b.csv', 'TAKE,100'));
+    const { read, matches } = await summary(...state, book('a.csv', 'MAKE,90'), 'b.csv');
+    expect([read[0], matches]).toMatchObject([{ amended: 1 }, { withdrawn: 1, withDifferences: 1 }]);
+    for (const party of 'ab') expect(folder.text(`out/${party}/breaks.csv`)).toContain('PARD NREC');
+    expect(folder.text('out/b/withdrawn.csv')).toContain('\n1,them,changed,a,0.00,');
+  });
+
+  it('end at the closing balance, and hold an empty export back', async () => {
+    folder.write('schema.json', readyRules('nostro'));
+    const book = (name: string, ...amounts: number[]) =>
+      writeCsv(name, [
+        'account,currency,value_date,amount',
+        ...amounts.map((each) => `X,JPY,2025-09-22,${each}`),
+      ]);
+    const day = (closing: number, ...rest: string[]) =>
+      match(...state, '--export', 'b=additions', '--closing-balance', `b=${closing}`, ...rest);
+    expect(refusal(await match('--state', 'state', book('a.csv', -5), book('b.csv', 5)), 2)).toContain(
+      '--export a=full',
+    );
+    expect((await day(105, 'a.csv', 'b.csv')).code).toBe(0);
+    const gap = await day(115, book('a.csv', -5, -7, -3), book('b.csv', 7));
+    expect([gap.code, gap.stderr]).toEqual([1, expect.stringContaining('b X is 3 off its book')]);
+    expect(JSON.parse(folder.text('out/a/balances.json')).balances).toMatchObject([
+      { book: '-15', matched: '-12', open: '-3' },
+    ]);
+    const [digest] = /[\da-f]{32}/.exec(refusal(await day(115, book('a.csv'), book('b.csv', 3)), 2))!;
+    expect((await day(115, '--confirm', digest, 'a.csv', 'b.csv')).stdout).toContain('3 cancelled');
+  });
+});
+
 describe('two parties', () => {
   it('match a nostro account without a counterparty, and each sees the breaks with its own signs', async () => {
     const files = writeNostro();
@@ -156,7 +194,7 @@ describe('two parties', () => {
       'verify',
       '--manifest',
       'out/manifest.json',
-      'out/seal.json',
+      'out/ours/pair-theirs-1.json',
     );
     expect([verified.code, verified.stderr]).toEqual([0, '']);
   });
@@ -203,7 +241,7 @@ describe('trades between pairs', () => {
       expect(trades.size).toBe(150);
       expect([...trades].filter((trade) => !trade.includes(bank))).toEqual([]);
     }
-    expect(folder.text('out/seal.json') + folder.text('out/manifest.json')).not.toContain('T:');
+    expect(folder.text('out/manifest.json')).not.toContain('T:');
   });
 
   it('stay open only with a Byzantine party', async () => {
@@ -217,14 +255,13 @@ describe('trades between pairs', () => {
     expect(folder.text('out/north/report.html')).toContain('No result is confirmed with west');
   });
 
-  it('leave old files as they were if too many parties are silent', async () => {
+  it('leave old files as they were if no pair has a result', async () => {
     mkdirSync(folder.at('out'));
-    folder.write('out/seal.json', 'old');
-    const silent = ['--adversary', 'west=silent', '--adversary', 'east=silent'];
+    const silent = ['west', 'east', 'south'].flatMap((bank) => ['--adversary', `${bank}=silent`]);
     const { code, stdout, stderr } = await match('--json', ...silent, ...writeTrades());
-    expect([code, JSON.parse(stdout)]).toMatchObject([1, { agreement: false, files: [] }]);
-    expect(stderr).toContain('4 parties tolerate 1 Byzantine party, not 2');
-    expect([readdirSync(folder.at('out')), folder.text('out/seal.json')]).toEqual([['seal.json'], 'old']);
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { pairs: { confirmed: 0 }, files: [] }]);
+    expect(stderr).toContain('no pair has a co-signed result');
+    expect(readdirSync(folder.at('out'))).toEqual([]);
   });
 
   it('get a hint if the files are not named after the parties', async () => {
@@ -237,6 +274,7 @@ describe('trades between pairs', () => {
       299,
       [expect.stringContaining('named after their files')],
     ]);
+    expect((await match('--max-breaks', '100%', ...files)).code).toBe(1);
   });
 
   it('make reconcile warn', async () => {
@@ -257,7 +295,7 @@ it('refuses bad usage and input with one line, and writes nothing', async () => 
   expect(await refused(files[0]!)).toContain('at least two parties');
   expect(await refused(...files, 'third.csv')).toContain('matching.counterparty must name');
   expect(await refused(files[0]!, '...csv')).toContain('a party cannot be called ".."');
-  expect(await refused(files[0]!, 'seal.json.csv')).toContain('cannot be called "seal.json"');
+  expect(await refused(files[0]!, 'manifest.json.csv')).toContain('cannot be called "manifest.json"');
   expect(await refused('--adversary', 'ours=equivocate', ...files)).toContain(
     'there are silent, change-rows',
   );

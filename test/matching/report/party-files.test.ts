@@ -1,24 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
-import { OpenItems } from '../../../src/matching/core/open-items.js';
-import { canonicalRows, type Side } from '../../../src/matching/core/rows.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';
+import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
 
 const TEXT = { type: 'string', maxLength: 4000 };
 const DAY = 20_000n;
 type Row = readonly [ref: string, age: number, cents: number, from?: string, to?: string];
 
 /** Returns the period of one of the parties `a` and `b`, whose files have these rows. */
-function periodOf(
+async function periodOf(
   party: 'a' | 'b',
   a: readonly Row[],
   b: readonly Row[],
   sensitive: string[] = [],
-): PartyPeriod {
+): Promise<PartyPeriod> {
   const types = {
     ref: TEXT,
     day: { type: 'date' },
@@ -41,30 +38,21 @@ function periodOf(
       passes: [{ key: ['ref'], tolerance: { amount: { absolute: '0.05' } } }],
     },
   });
-  const rules = matchingRules(schema);
   const book = (rows: readonly Row[], counterparty: string): BookRow[] =>
     rows.map(([ref, age, cents, from = 'x', to = 'x'], i) => {
       const values: Value[] = [ref, DAY - BigInt(age), BigInt(cents), from, to];
       return { id: String(i), counterparty, values };
     });
-  const sides = {
-    first: canonicalRows(rules, book(a, 'b'), 'first'),
-    second: canonicalRows(rules, book(b, 'a'), 'second'),
-  };
-  const rows = { first: sides.first.shared, second: sides.second.shared };
-  const side: Side = party === 'a' ? 'first' : 'second';
-  const ownRows = sides[side].own;
-  const counterparty = party === 'a' ? 'b' : 'a';
-  const outcome = {
-    period: 0,
-    counterparty,
-    side,
-    rows,
-    ownRows,
-    matches: matchRows(rules, rows),
-    manual: [],
-  };
-  return { schema, party, members: ['a', 'b'], period: null, outcomes: [outcome], rows: ownRows, today: DAY };
+  const { parties } = await simulateMatching({
+    schema,
+    books: new Map([
+      ['a', book(a, 'b')],
+      ['b', book(b, 'a')],
+    ]),
+    seed: 1,
+  });
+  const own = parties.find(({ name }) => name === party)!;
+  return { schema, book: own.book, members: ['a', 'b'], period: null, pairs: own.coSigned, today: DAY };
 }
 
 const textsOf = (...args: Parameters<typeof partyFiles>): Record<string, string> =>
@@ -99,29 +87,21 @@ const B: Row[] = [
 ];
 
 describe('the files of a party', () => {
-  it('show the counterparty’s rows and the differing fields as the party would book them', () => {
-    expect(linesOf(textsOf(periodOf('a', A, B))['breaks.csv'])).toEqual([
+  it('show the counterparty’s rows and the differing fields as the party would book them', async () => {
+    expect(linesOf(textsOf(await periodOf('a', A, B))['breaks.csv'])).toEqual([
       '1,with-differences,2,from,b,0.00,,R4,2024-10-02,7.00,p,q,R4,2024-10-02,7.00,z,q',
       '2,unpaired,100,,b,50.00,,OLD,2024-06-26,50.00,x,x,,,,,',
       '3,unpaired,9,,b,2.50,,,,,,,FEE,2024-09-25,-2.50,x,x',
     ]);
-    expect(linesOf(textsOf(periodOf('b', A, B))['breaks.csv'])[0]).toBe(
+    expect(linesOf(textsOf(await periodOf('b', A, B))['breaks.csv'])[0]).toBe(
       '1,with-differences,2,to,a,0.00,,R4,2024-10-02,-7.00,q,z,R4,2024-10-02,-7.00,q,p',
     );
   });
 
-  it.each(['a', 'b'] as const)('are the same for %s from its open items as from one period', (party) => {
-    const period = periodOf(party, A, B);
-    const items = new OpenItems({ ...matchingRules(period.schema), id: 0 }, party);
-    items.add(0, period.outcomes[0]!.ownRows);
-    items.apply(period.outcomes[0]!);
-    expect(textsOf({ ...period, rows: items })).toEqual(textsOf(period));
-  });
-
-  it('have the rates, ages, tolerated sum and balance proof', () => {
+  it('have the rates, ages, tolerated sum and balance proof', async () => {
     const balance = (amount: bigint) => [{ account: 'any', currency: 'EUR', amount }];
     const page = textsOf({
-      ...periodOf('a', A, B),
+      ...(await periodOf('a', A, B)),
       balances: balance(18_205n),
       theirBalances: balance(-12_950n),
     })['report.html'];
@@ -135,25 +115,25 @@ describe('the files of a party', () => {
     expect(proof).toContain('tolerances accepted 0.04');
   });
 
-  it('mask sensitive values, and the totals and ages that would show them', () => {
-    const texts = textsOf(periodOf('a', A, B, ['ref', 'amount', 'day']), { unmaskedBreaks: true });
+  it('mask sensitive values, and the totals and ages that would show them', async () => {
+    const texts = textsOf(await periodOf('a', A, B, ['ref', 'amount', 'day']), { unmaskedBreaks: true });
     const shown =
       texts['breaks.csv']! +
-      texts['suggestions.csv'] +
+      texts['proposals.csv'] +
       texts['report.html']!.split('<script')[0]!.split('</style>')[1];
     expect(shown).not.toMatch(/OLD|FEE|50\.00|82\.05|0\.04|2024-|,100,/);
     expect(texts['breaks-unmasked.csv']).toContain('OLD,2024-06-26,50.00');
-    expect(Object.keys(textsOf(periodOf('a', A, B), { unmaskedBreaks: true }))).not.toContain(
+    expect(Object.keys(textsOf(await periodOf('a', A, B), { unmaskedBreaks: true }))).not.toContain(
       'breaks-unmasked.csv',
     );
   });
 
-  it('keep a hostile counterparty’s rows as text, and the page small', () => {
+  it('keep a hostile counterparty’s rows as text, and the page small', async () => {
     const hostile = Array.from(
       { length: 1500 },
       (_, i): Row => [`=<img src=x>${i}${'"'.repeat(200)}`, 0, i + 1],
     );
-    const texts = textsOf(periodOf('a', [], hostile));
+    const texts = textsOf(await periodOf('a', [], hostile));
     expect(linesOf(texts['breaks.csv']).filter((line) => line.includes(`"'=<img`))).toHaveLength(1500);
     expect(texts['report.html']).not.toContain('<img src=x>');
     expect(texts['report.html']!.length).toBeLessThan(700_000);

@@ -1,0 +1,151 @@
+/** The options of `concordat match` that say what each party's file is, and the import of the files into the books. */
+
+import type { Command } from 'commander';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
+import { parseDay } from '../../data/schema/date.js';
+import { scaleOf } from '../../data/schema/field.js';
+import { parseDecimal } from '../../data/schema/value.js';
+import type { ExportedBook } from '../../sources/book.js';
+import type { ClosingBalance } from '../../sources/source-row.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { addReconciled } from '../core/balance-proof.js';
+import type { Book } from '../core/book/book.js';
+import type { BookExport, ImportSummary } from '../core/book/types.js';
+
+export interface ExportFlags {
+  readonly state?: string;
+  readonly export?: readonly string[];
+  readonly from?: string;
+  readonly confirm?: readonly string[];
+  readonly cancelledWhere?: readonly string[];
+  readonly closingBalance?: readonly string[];
+}
+
+const collect = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
+
+export function addExportOptions(command: Command): void {
+  command
+    .option(
+      '--export <[party=]kind>',
+      'required with --state: "full" if a file has all live rows, "additions" if it has new and amended ones',
+      collect,
+    )
+    .option('--from <day>', 'the first date that full exports cover; earlier rows stay as they are')
+    .option(
+      '--cancelled-where <condition>',
+      'marks rows as cancelled, such as "State = void"; begin with "PARTY:" for one file',
+      collect,
+    )
+    .option('--confirm <digest>', 'take in an export that is empty, or cancels many rows', collect)
+    .option(
+      '--closing-balance <party=amount>',
+      'the balance at which a party’s balance proof must end',
+      collect,
+    );
+}
+
+/** What the options say about one party's file. */
+export interface Declaration extends Pick<BookExport, 'kind' | 'from'> {
+  readonly cancelledWhere: readonly string[];
+  readonly closing: string | undefined;
+}
+
+/**
+ * Returns the declaration of each party.
+ * @throws `USAGE_INVALID`
+ */
+export function declarationsOf(names: readonly string[], flags: ExportFlags): Declaration[] {
+  const isNamed = (text: string, mark: string) => names.some((name) => text.startsWith(name + mark));
+  /** Returns the texts for all parties, and then those for this one. */
+  const textsFor = (name: string, mark: string, texts: readonly string[] = []): string[] => [
+    ...texts.filter((text) => !isNamed(text, mark)),
+    ...texts.filter((text) => text.startsWith(name + mark)).map((text) => text.slice(name.length + 1).trim()),
+  ];
+  for (const text of flags.closingBalance ?? [])
+    if (!isNamed(text, '='))
+      usageError(`--closing-balance: "${text}" is not PARTY=AMOUNT for one of ${listedNames(names)}`);
+  for (const option of ['from', 'confirm'] as const)
+    if (flags[option] && !flags.state) usageError(`--${option} needs --state`);
+  const from =
+    flags.from === undefined
+      ? null
+      : (parseDay(flags.from) ?? usageError('--from is not a day as yyyy-mm-dd'));
+  return names.map((name) => {
+    const kinds = textsFor(name, '=', flags.export);
+    for (const kind of kinds)
+      if (kind !== 'full' && kind !== 'additions')
+        usageError(
+          `--export: "${kind}" is not "full" or "additions", alone or after PARTY= for one of ${listedNames(names)}`,
+        );
+    if (kinds.length === 0 && flags.state)
+      usageError(
+        `--state needs to know what the file of ${name} is: add --export ${name}=full or --export ${name}=additions`,
+      );
+    const kind = (kinds.at(-1) ?? 'full') as BookExport['kind'];
+    return {
+      kind,
+      from: kind === 'full' ? from : null,
+      cancelledWhere: textsFor(name, ':', flags.cancelledWhere),
+      closing: textsFor(name, '=', flags.closingBalance).at(-1),
+    };
+  });
+}
+
+/** A party's file, and what was read from it. */
+export interface PartyFile extends Declaration {
+  readonly name: string;
+  readonly file: string;
+  readonly exported: ExportedBook;
+}
+
+/** Returns the closing balances of a file, or the one that the options give. */
+export function closingBalances(
+  book: Book,
+  { name, closing, exported }: PartyFile,
+): readonly ClosingBalance[] {
+  if (closing === undefined) return exported.balances;
+  const { rules } = book;
+  const scale = scaleOf(rules.fields[rules.amount]!);
+  const amount =
+    parseDecimal(closing, scale) ??
+    usageError(`--closing-balance: "${closing}" is not a number with at most ${scale} decimals`);
+  const known = book.checks().map((each) => ({ ...each, ours: 0n, theirs: 0n }));
+  const accounts = addReconciled(rules, known, {
+    ours: exported.rows.map(({ values }) => values),
+    theirs: [],
+  });
+  if (accounts.length !== 1)
+    usageError(`--closing-balance needs one account in one currency, and ${name} has ${accounts.length}`);
+  return [{ account: accounts[0]!.account ?? '', currency: accounts[0]!.currency ?? '', amount }];
+}
+
+/** @throws `INPUT_UNREADABLE` if the book refuses the file */
+export function importFile(
+  book: Book,
+  party: PartyFile,
+  day: number,
+  { state, confirm = [] }: ExportFlags,
+): ImportSummary {
+  const { kind, from, exported, file } = party;
+  const balances = closingBalances(book, party);
+  if (!state)
+    return book.import({ kind: 'full', rows: exported.rows, balances, digest: '', day, isOnly: true });
+  const digest = exported.digest();
+  try {
+    return book.import({
+      kind,
+      from,
+      rows: exported.rows,
+      balances,
+      digest,
+      day,
+      isConfirmed: confirm.includes(digest),
+    });
+  } catch (cause) {
+    if (isConcordatError(cause, 'EXPORT_UNCONFIRMED'))
+      inputError(file, `${cause.message}; if that is right, add --confirm ${digest}`, {}, { cause });
+    if (isConcordatError(cause, 'BOOK_INVALID')) inputError(file, cause.message, {}, { cause });
+    throw cause;
+  }
+}
