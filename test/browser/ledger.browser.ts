@@ -4,6 +4,7 @@ import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { periodsPanel } from '../../src/matching/node/periods-panel.js';
+import { genesisConfiguration } from '../../src/node/jobs/registry.js';
 import type { Ledger } from '../../src/node/ledger/ledger.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
@@ -26,7 +27,11 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     monitor,
     panels: [
       ledger.effects
-        ? periodsPanel(monitor, () => null)
+        ? periodsPanel(monitor, () => ({
+            consortium: genesisConfiguration(ledger.manifest),
+            periods: null,
+            consenting: null,
+          }))
         : epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
     ],
     ledger,
@@ -97,10 +102,10 @@ it('two people resolve a break in the page, and their keys stay in the browser',
 }, 240_000);
 
 it('a maker and a checker match one payment with two invoices in the page', async () => {
-  const { north, south, run } = await twoDesks();
+  const { north, south, run } = await twoDesks(onTestFinished);
   north.approve('write-off', 'FEE');
   const { page, look, sign } = await openPage(north.ledger, (name) => north.folder.at(name));
-  await page.click('#ledger button:has-text("N-2")');
+  await page.click(`#ledger button[value="${north.id('BATCH')}"]`);
   await sign('maker', 'match', 'at least one row of each bank');
   for (const invoice of ['INV-1', 'INV-2']) await page.click(`#work-partners label:has-text("${invoice}")`);
   await sign('maker', 'write-off', 'only a match includes the ticked rows');
@@ -120,5 +125,7 @@ it('a maker and a checker match one payment with two invoices in the page', asyn
   await look('#ledger', 'matching-wide');
   south.approve('match', 'BATCH', 'INV-1', 'INV-2');
   expect((await run()).manual).toHaveLength(1);
-  await page.waitForSelector('[name=status]:text("matched 1")');
+  await page.click(`#ledger button[value="${north.propose('withdrawal', 'BATCH')}"]`);
+  await sign('checker', 'approve', 'Signed by checker');
+  expect((await run()).withdrawn).toHaveLength(1);
 }, 240_000);

@@ -1,4 +1,15 @@
+import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { manifestDocument } from '../../src/consortium/manifest/documents.js';
+import { proofLines } from '../../src/matching/report/proofs-file.js';
+import {
+  consortiumOf,
+  genesis,
+  pairsUnder,
+  receiptOf,
+  successionOf,
+} from '../matching/core/receipt-fixture.js';
+import { rules } from '../matching/node/ledger-rows.js';
 import { concordat, refusal } from './built.js';
 import { Folder } from './folder.js';
 
@@ -23,6 +34,8 @@ const BOOKS = {
   west: ['north,C,-30.00'],
 };
 
+const RESULT = 'north/pair-south-1.json';
+
 const folder = new Folder();
 const run = (...args: string[]) => concordat(folder.path, ...args);
 const verify = (...args: string[]) => run('verify', '--manifest', 'out/manifest.json', ...args);
@@ -39,24 +52,24 @@ beforeAll(async () => {
 });
 afterAll(() => folder.remove());
 
-describe('concordat verify, for the seal of a period', () => {
-  it('counts the confirmed pairs', async () => {
-    const { code, stdout } = await verify('out/seal.json');
+describe('concordat verify, for a pair’s result', () => {
+  it('names the parties, and keeps a sensitive balance secret', async () => {
+    const { code, stdout } = await verify(`out/${RESULT}`);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/the seal is valid.*Dry run.*3 of 3 confirmed/s);
-    const two = await run('verify', '--manifest', 'two/manifest.json', 'two/seal.json', '--json');
-    expect(JSON.parse(two.stdout)).toMatchObject({ valid: true, period: 1, previous: null, unconfirmed: [] });
+    expect(stdout).toMatch(/the result is valid.*Dry run.*north and south/s);
+    const two = await run('verify', '--manifest', 'two/manifest.json', `two/${RESULT}`, '--json');
+    expect(JSON.parse(two.stdout)).toMatchObject({ valid: true, period: 1, parent: null, agreed: null });
   });
 
-  it('refuses a changed seal, and one of another consortium', async () => {
-    folder.write('changed.json', { ...folder.json('out/seal.json'), period: 2 });
+  it('refuses a changed result, and one of another consortium', async () => {
+    folder.write('changed.json', { ...folder.json(`out/${RESULT}`), period: 2 });
     expect(refusal(await verify('changed.json'), 1)).toContain('"period"');
-    const { code, stdout } = await verify('two/seal.json', '--json');
-    expect([code, JSON.parse(stdout)]).toMatchObject([1, { valid: false, code: 'SEAL_WRONG_CONSORTIUM' }]);
+    const { code, stdout } = await verify(`two/${RESULT}`, '--json');
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { valid: false, code: 'RESULT_WRONG_CONSORTIUM' }]);
   });
 
   it('refuses options that it would not apply', async () => {
-    const ran = await verify('out/seal.json', '--result', 'out/north/matched.csv');
+    const ran = await verify(`out/${RESULT}`, '--result', 'out/north/matched.csv');
     expect(refusal(ran, 2)).toContain('--result does not apply');
   });
 });
@@ -90,14 +103,34 @@ describe('concordat receipt --match', () => {
     }
   });
 
+  it('follows a succession, and verify says what the receipt does not prove', async () => {
+    const rotated = consortiumOf({ west: 4, east: 2, north: 3 });
+    mkdirSync(folder.at('node/successors'), { recursive: true });
+    folder.write('node/manifest.json', manifestDocument(genesis.manifest));
+    folder.write('node/successors/1.succession.json', successionOf(genesis, rotated, 1));
+    folder.write(
+      'node/proofs.jsonl',
+      [...proofLines(rules, [(await pairsUnder(rotated)).withEast])].join(''),
+    );
+    folder.write('old.json', receiptOf((await pairsUnder(genesis)).withEast, 0));
+    expect(await run('receipt', 'node', '--match', '1', '--out', 'new.json')).toMatchObject({ code: 0 });
+    const check = (...args: string[]) =>
+      run('verify', '--manifest', 'node/manifest.json', '--receipt', ...args);
+    expect(refusal(await check('new.json'), 1)).toContain('another manifest');
+    const { stdout } = await check('new.json', '--successors', 'node/successors');
+    expect(stdout).toMatch(/Not proven +that the match still stands/);
+    expect(stdout).not.toContain('Retired');
+    expect((await check('old.json', '--successors', 'node/successors')).stdout).toMatch(/Retired key +west/);
+  });
+
   it('works for two parties', async () => {
     await run('receipt', 'two/south', '--match', '1', '--out', 'two.json');
     expect((await run('verify', '--manifest', 'two/manifest.json', '--receipt', 'two.json')).code).toBe(0);
   });
 
-  it('makes a receipt that passes neither for a seal nor with another amount', async () => {
+  it('makes a receipt that passes neither for a result nor with another amount', async () => {
     expect(refusal(await verify('receipt.json'), 2)).toContain('--receipt checks it');
-    expect((await verify('--receipt', 'out/seal.json')).code).toBe(1);
+    expect((await verify('--receipt', `out/${RESULT}`)).code).toBe(1);
     folder.write('changed.json', folder.text('receipt.json').replace('-20.50', '-20.00'));
     expect(refusal(await verify('--receipt', 'changed.json'), 1)).toContain('"parties"');
   });

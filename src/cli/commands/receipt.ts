@@ -118,11 +118,11 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
       ...signerFiles,
     ],
   );
-  const sealJson = readJson(sealFile);
   const manifestJson = readJson(manifestFile);
   const suite = defaultSuite(await loadBls());
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
   kindOf(manifest.schema).expectKeyReceipts?.();
+  const sealJson = readJson(sealFile);
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
   const transcript = flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined;

@@ -107,7 +107,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     }
   }
 
-  /** Leaves out the manifests before the folder's own, so that a retired key cannot sign a policy. */
+  /** Leaves out the manifests before the folder's own, so that a key that was retired by then signs no policy for it. */
   protected override manifestsAfter(period: number): Manifest[] {
     const manifests = this.#manifests;
     const { consortiumId } = this.#periods.get(period)?.manifest ?? manifests[0]!;

@@ -121,7 +121,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
   for (const bank of 'abcd') writeDataset(bank, bank === 'a' ? '<i>' : 'z');
   await world.start('abcd', { log: 'new' });
-  expect(await epoch(0)).toContain('1,\n');
+  expect(await epoch(0)).toContain('1,,v\n');
 
   const people = [];
   for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
@@ -185,7 +185,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     /^(?!.*<i>).*cy: comment/,
   );
 
-  expect(await epoch(1)).toContain('1,\n');
+  expect(await epoch(1)).toContain('1,,v\n');
   expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
   expect(await said('c', 'list')).toMatch(/open.*broken/);
   const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
@@ -212,7 +212,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   await world.halt();
   await world.start('abcd');
   writeDataset('a', 'worse');
-  expect(await epoch(2)).toContain('1,\n');
+  expect(await epoch(2)).toContain('1,,v\n');
   expect(await said('a', `show ${own}`)).toContain('divergent, open');
   for (const bank of 'cd') world.write(`${bank}/data.csv`, 'k,v\n1,x\n2,z\n');
   expect(await epoch(3)).toContain('1,x\n');

@@ -1,45 +1,66 @@
-/** Two banks that run the real pair protocol on their open items, each with the folders of a node. */
+/** Two banks that run the real pair protocol on their books, each with the folders of a node. */
 
 import { generateKeyPairSync } from 'node:crypto';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { OpenItems } from '../../../src/matching/core/open-items.js';
-import { PairSession } from '../../../src/matching/core/pair/session.js';
-import { periodSealDocument } from '../../../src/matching/core/period/seal.js';
+import { Book } from '../../../src/matching/core/book/book.js';
+import { markReported } from '../../../src/matching/core/pair/chain.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
+import { openBookStore } from '../../../src/matching/node/store.js';
+import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import type { LedgerAction } from '../../../src/node/ledger/contract.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { loadPersonKey, publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { Folder } from '../../cli/folder.js';
-import { facing, rules, schema } from '../core/open-items-fixture.js';
+import { facing, rules, schema, TODAY } from './ledger-rows.js';
 
 const MEMBERS = ['north', 'south'];
 const suite = defaultSuite(await loadBls());
-const { manifest, secrets } = await createTestManifest({ banks: MEMBERS, schema, seed: 1 });
+const consortium = await createTestManifest({ banks: MEMBERS, schema, seed: 1 });
+const { manifest, secrets } = consortium;
+
+/** Registers a function to run when the test has ended. */
+type OnEnd = (cleanUp: () => void) => void;
 
 /** One bank. Its people are `maker` and `checker`, with the keys `maker.pem` and `checker.pem`. */
 export class Desk {
   readonly folder = new Folder();
-  readonly items: OpenItems;
+  readonly book: Book;
   readonly ledger: PeriodLedger;
 
-  constructor(readonly index: number) {
+  constructor(
+    readonly index: number,
+    onEnd: OnEnd,
+  ) {
     const { folder } = this;
     const bank = MEMBERS[index]!;
-    onTestFinished(() => folder.remove());
-    this.items = new OpenItems(rules, bank);
-    const folders = { results: folder.at('results'), ledger: folder.at('ledger') };
+    const folders = {
+      directory: folder.at('state'),
+      results: folder.at('results'),
+      ledger: folder.at('ledger'),
+    };
+    const store = openBookStore(folders.directory);
+    onEnd(() => {
+      store.close();
+      folder.remove();
+    });
+    this.book = new Book(rules, bank, store);
     this.ledger = new PeriodLedger({ bank, ...folders, suite, manifestAt: () => manifest });
     const keys = { keystore: 'keystore.json' };
     folder.write('manifest.json', manifestDocument(manifest));
-    folder.write('node.json', { bank, keys, listen: '127.0.0.1:7400', peers: {}, data: { source: 'a.csv' } });
+    folder.write('node.json', {
+      bank,
+      keys,
+      listen: '127.0.0.1:7400',
+      peers: {},
+      data: { source: 'a.csv', export: 'full' },
+    });
   }
 
   signPolicy(): void {
@@ -53,10 +74,20 @@ export class Desk {
     this.ledger.act({ type: 'policy', people }, sign);
   }
 
-  /** Returns the id of the first break that is not cleared and has a row with this reference. */
+  /** Returns the id of the first break, or else match, with this reference. An id stands for itself. */
   id(reference: string): string {
     const hasIt = ({ value }: { value: string | null }) => value!.includes(`reference ${reference},`);
-    return this.ledger.breaks().find(({ status, sides }) => status !== 'cleared' && sides.some(hasIt))!.id;
+    const open = this.ledger
+      .breaks()
+      .find((each) => each.status !== 'cleared' && each.class !== 'proposal' && each.sides.some(hasIt));
+    return open?.id ?? this.ledger.search(reference, 1).found[0]?.id ?? reference;
+  }
+
+  /** The ids of the proposed matches. */
+  get proposals(): string[] {
+    return this.ledger
+      .breaks()
+      .flatMap((each) => (each.class === 'proposal' && each.status !== 'cleared' ? each.id : []));
   }
 
   act(person: string, action: Omit<LedgerAction, 'by'>): void {
@@ -85,45 +116,38 @@ export const atSouth = facing('north');
  * Runs the first period, and signs the policies. North has booked one payment (`BATCH`) where South has two invoices,
  * they differ on the amount of `TYPO`, and only North has a `FEE` and a `DOLLAR` row.
  */
-export async function twoDesks() {
-  const desks = [new Desk(0), new Desk(1)] as const;
+export async function twoDesks(onEnd: OnEnd) {
+  const desks = [new Desk(0, onEnd), new Desk(1, onEnd)] as const;
   let period = 0;
-  /** Runs a period on these exports, and returns North's result. */
+  /** Runs a period on these additions, two days after the last, and returns North's result. */
   const run = async (...exports: (readonly BookRow[])[]) => {
     period++;
-    const sessions = desks.map(
-      ({ index }) =>
-        new PairSession({
-          manifest,
-          suite,
-          index,
-          secrets: secrets[index]!,
-          counterparty: 1 - index,
-          period,
-          previous: period - 1 || null,
-        }),
-    );
-    const outboxes: Uint8Array[][] = [];
-    for (const { index, items, ledger } of desks) {
-      items.add(period, exports[index] ?? []);
-      const inputs = items.offer(MEMBERS, (await ledger.refresh()).approvals());
-      outboxes.push(sessions[index]!.start(inputs.get(MEMBERS[1 - index]!)!).send);
+    const day = Number(TODAY) + 2 * period;
+    for (const { index, book, ledger } of desks) {
+      book.approve((await ledger.refresh()).approvals(), day);
+      book.import({
+        kind: 'additions',
+        rows: exports[index] ?? [],
+        digest: `${period}`,
+        day,
+        isConfirmed: true,
+      });
     }
-    while (outboxes.flat().length > 0)
-      for (const from of [0, 1])
-        for (const message of outboxes[from]!.splice(0))
-          outboxes[1 - from]!.push(...sessions[1 - from]!.receive(message).send);
-    const result = sessions[0]!.coSigned!;
-    const seal = JSON.stringify(periodSealDocument(manifest, { type: 'pair', period, result }));
-    for (const { index, items, ledger } of desks) {
-      items.apply(sessions[index]!.coSigned!.outcome);
+    const { parties } = await matchBooks(
+      desks.map(({ book }) => book),
+      day,
+      { schema, consortium, seed: period },
+    );
+    for (const { index, book, ledger } of desks) {
+      const results = parties[index]!.coSigned;
       const folder = epochFolder(ledger.options.results, period);
       mkdirSync(folder, { recursive: true });
-      for (const [name, text] of periodLedgerFiles(items, period, MEMBERS).set('seal.json', seal))
+      for (const [name, text] of periodLedgerFiles({ book, manifest, period, day, results }))
         writeFileSync(join(folder, name), text);
+      markReported(book, results);
       await ledger.refresh();
     }
-    return result.outcome;
+    return parties[0]!.coSigned[0]!.outcome;
   };
   await run(
     [

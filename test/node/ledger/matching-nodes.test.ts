@@ -20,7 +20,7 @@ const BOOKS = {
 const BANKS = ['a', 'b'] as const;
 const PEOPLE = ['maker', 'checker'].map((name) => ({ name, ...generateKeyPairSync('ed25519') }));
 
-it('two nodes carry out a write-off, a manual match and, after a restart, its reversal', async () => {
+it('two nodes carry out a write-off, a manual match and, after one has been stopped, its withdrawal', async () => {
   const world = new MatchingWorld();
   onTestFinished(async () => {
     await world.closeAll();
@@ -29,8 +29,10 @@ it('two nodes carry out a write-off, a manual match and, after a restart, its re
   await world.configureBanks(2);
   const open = (bank: (typeof BANKS)[number]) => world.open(bank, { schema, records: () => BOOKS[bank] });
   const run = async (period: number) => {
-    await until(() => world.bank('a').status().epoch === period);
-    await (world.bank('a') as unknown as BankHandle<typeof schema>).periods.request();
+    for (const bank of BANKS) {
+      await until(() => world.bank(bank).status().epoch === period);
+      await (world.bank(bank) as unknown as BankHandle<typeof schema>).periods.request();
+    }
     const summaries = await Promise.all(BANKS.map((bank) => world.summary(bank, period)));
     return summaries.map(({ reconciled, open }) => `${reconciled} reconciled, ${open} open`);
   };
@@ -43,8 +45,8 @@ it('two nodes carry out a write-off, a manual match and, after a restart, its re
     }));
     const { secrets } = KEYS.find(({ published }) => published.id === bank)!;
     ledger.act({ type: 'policy', people }, (message) => suite.identity.sign(secrets.identity, message));
-    const [id, ...others] = ledger
-      .breaks()
+    const [id, ...others] = [...ledger.breaks(), ...ledger.effects!.search('BATCH', 1).found]
+      .filter((line) => line.class !== 'proposal')
       .filter(({ status, sides }) => status !== 'cleared' && references.test(sides[0]!.value!))
       .map((line) => line.id);
     const actions = [
@@ -65,7 +67,7 @@ it('two nodes carry out a write-off, a manual match and, after a restart, its re
 
   await world.bank('b').close();
   await open('b');
-  for (const bank of BANKS) await approve(bank, 'reversal', /BATCH|INV/);
+  await approve('b', 'withdrawal', /BATCH|INV/);
   await run(4);
   expect(await run(5)).toEqual(['0 reconciled, 1 open', '0 reconciled, 2 open']);
   expect((await ledgerAt(world.at('a/node.json'))).verify()).toMatchObject({ seals: 5, missing: 0 });
