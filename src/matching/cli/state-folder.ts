@@ -41,7 +41,7 @@ import type { SqliteBookStore } from '../node/book-store.js';
 import { periodLedgerFiles } from '../node/period-breaks.js';
 import { PeriodLedger } from '../node/period-ledger.js';
 import { bookFile, openBookStore } from '../node/store.js';
-import { matchBooks, type RunOptions } from '../sim/simulate-matching.js';
+import { type MatchBooksOptions, matchBooks } from '../sim/simulate-matching.js';
 import type { SimulatedMatching } from '../sim/types.js';
 
 const STATE_FILE = 'state.json';
@@ -223,7 +223,7 @@ export class StateFolder {
   }
 
   /** Runs the next period of each pair. */
-  match(day: number, options: Omit<RunOptions, 'schema'> = {}): Promise<SimulatedMatching> {
+  match(day: number, options: Omit<MatchBooksOptions, 'schema'> = {}): Promise<SimulatedMatching> {
     const { schema, consortium, books } = this;
     const manifest = toHex(consortium.manifest.encode());
     const { parties, manifests } = this.#state;

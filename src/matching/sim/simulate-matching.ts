@@ -70,7 +70,7 @@ export async function simulateMatching(options: SimulateMatchingOptions): Promis
 }
 
 /** The options of {@link matchBooks}. */
-export interface RunOptions extends Omit<SimulateMatchingOptions, 'books'> {
+export interface MatchBooksOptions extends Omit<SimulateMatchingOptions, 'books'> {
   /** The manifest and the keys, with the parties in the order of the books. By default each run has new ones. */
   readonly consortium?: Consortium;
 }
@@ -79,7 +79,7 @@ export interface RunOptions extends Omit<SimulateMatchingOptions, 'books'> {
 export async function matchBooks(
   books: readonly Book[],
   day: number,
-  options: RunOptions,
+  options: MatchBooksOptions,
 ): Promise<SimulatedMatching> {
   return resultsOf(await runPeriod(books, day, options), options);
 }
@@ -88,7 +88,7 @@ export async function matchBooks(
 export async function runPeriod(
   books: readonly Book[],
   day: number,
-  options: RunOptions,
+  options: MatchBooksOptions,
 ): Promise<MatchingSimulation> {
   const simulation = await createSimulation(books, options);
   const { nodes } = simulation;
@@ -106,7 +106,7 @@ export async function runPeriod(
 /** Collects the results after {@link runPeriod}. */
 export function resultsOf(
   simulation: MatchingSimulation,
-  options: Pick<RunOptions, 'adversaries'> = {},
+  options: Pick<MatchBooksOptions, 'adversaries'> = {},
 ): SimulatedMatching {
   const { nodes, world } = simulation;
   const { books, consortium } = simulation.options;
@@ -134,7 +134,10 @@ export function resultsOf(
   };
 }
 
-async function createSimulation(books: readonly Book[], options: RunOptions): Promise<MatchingSimulation> {
+async function createSimulation(
+  books: readonly Book[],
+  options: MatchBooksOptions,
+): Promise<MatchingSimulation> {
   const { schema, seed } = options;
   if (books.length < 2 || books.length > MAX_BANKS)
     optionError('books', `is not a map with the rows of 2 to ${MAX_BANKS} parties`);
@@ -164,7 +167,7 @@ async function createSimulation(books: readonly Book[], options: RunOptions): Pr
 
 /** Returns the strategy of each Byzantine party, by its index. */
 function byzantineParties(
-  { adversaries = new Map() }: RunOptions,
+  { adversaries = new Map() }: MatchBooksOptions,
   ids: readonly string[],
 ): Map<number, MatchingAdversary> {
   for (const [party, adversary] of adversaries) {
