@@ -182,6 +182,14 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
     });
   }
 
+  /** @internal Like {@link fromItems}, for concatenated items. */
+  static fromJoined<Key extends ItemHasher>(key: Key, items: Uint8Array): SketchItems<Key> {
+    return SketchItems.#build(key, items.length / (4 * key.width), (i, lanes) => {
+      for (let lane = 0; lane < key.width; lane++)
+        lanes[lane] = littleEndian32(items, 4 * (key.width * i + lane));
+    });
+  }
+
   /**
    * Decodes the output of {@link SketchItems.list}. Returns null unless the bytes are exactly `size` items in
    * ascending order.

@@ -129,8 +129,7 @@ export function importFile(
 ): ImportSummary {
   const { kind, from, exported, file } = party;
   const balances = closingBalances(book, party);
-  if (!state)
-    return book.import({ kind: 'full', rows: exported.rows, balances, digest: '', day, isOnly: true });
+  if (!state) return book.import({ kind: 'full', rows: exported.rows, balances, digest: '', day });
   const digest = exported.digest();
   try {
     return book.import({

@@ -39,6 +39,7 @@ import { usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
 import { Book } from '../core/book/book.js';
+import { MemoryBookStore } from '../core/book/store.js';
 import type { ImportSummary } from '../core/book/types.js';
 import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
 import { setupHints } from '../report/hints.js';
@@ -152,7 +153,9 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     ? await (await import('./state-folder.js')).StateFolder.open(flags.state, schema, names)
     : null;
   try {
-    const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
+    const books =
+      state?.books ??
+      names.map((name) => new Book(matchingRules(schema), name, new MemoryBookStore('one-period')));
     const importAll = () => parties.map((party, i) => importFile(books[i]!, party, day, flags));
     await state?.takeApprovals(day);
     if (flags.review && state?.hasPolicy)

@@ -63,19 +63,20 @@ function byAccount(
     return groups.get(key)!;
   };
   for (const total of earlier) groupOf(total);
-  const isSameAccount = (a: SharedRow, b: SharedRow): boolean =>
-    (rules.account === null || a[rules.account] === b[rules.account]) &&
-    (rules.currency === null || a[rules.currency] === b[rules.currency]);
   for (const party of PARTIES) {
-    // Most rows have the account of the row before, and need no look-up.
-    let group: SharedRow[] = [];
+    // Looking a row up by its values saves formatting them.
+    const lists = new Map<Value, Map<Value, SharedRow[]>>();
     for (const row of rows[party]) {
-      if (group.length === 0 || !isSameAccount(row, group.at(-1)!)) {
-        const account = textOf(rules, row, rules.account);
-        const currency = textOf(rules, row, rules.currency);
-        group = groupOf({ account, currency, ours: 0n, theirs: 0n })[party];
-      }
-      group.push(row);
+      const account = rules.account === null ? null : row[rules.account]!;
+      const currency = rules.currency === null ? null : row[rules.currency]!;
+      if (lists.get(account)?.get(currency)?.push(row)) continue;
+      const names = {
+        account: textOf(rules, row, rules.account),
+        currency: textOf(rules, row, rules.currency),
+      };
+      const list = groupOf({ ...names, ours: 0n, theirs: 0n })[party];
+      list.push(row);
+      lists.set(account, (lists.get(account) ?? new Map()).set(currency, list));
     }
   }
   return [...groups.values()].sort(

@@ -31,6 +31,7 @@ import {
   BODY_SIZE,
   type BodyProof,
   BodyTree,
+  type LeafContents,
   reconciledMatchCodec,
   saltedLeaf,
 } from './pair/body.js';
@@ -68,7 +69,7 @@ export interface ReceiptSource {
   readonly coSigned: CoSignedResult;
   readonly bodyKey: Uint8Array;
   /** The contents of all leaves. */
-  readonly contents: readonly Uint8Array[];
+  readonly contents: LeafContents;
 }
 
 /**
@@ -199,7 +200,7 @@ export function issueMatchReceipt(
   suite: SignatureSuite,
 ): MatchReceiptDocument {
   const proof = new BodyTree(bodyKey, contents).proof(leaf);
-  return openReceipt(manifests, { coSigned, proof, content: contents[leaf]! }, suite).document;
+  return openReceipt(manifests, { coSigned, proof, content: contents.at(leaf)! }, suite).document;
 }
 
 /**

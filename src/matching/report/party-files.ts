@@ -90,8 +90,14 @@ function* matchEntries({ rules, outcomes }: PartyFindings): Generator<Entry> {
   const status = statusCell(rules, rules.statuses?.reconciled);
   for (const outcome of outcomes)
     for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
-      const paired: Entry[0] = pairedRows(rules, outcome, match);
-      paired.id = `${outcome.counterparty}/${outcome.period}/${leaf}`;
+      const { counterparty, period, side, ownRows } = outcome;
+      const id = `${counterparty}/${period}/${leaf}`;
+      const own = ownRows[match[side][0]!]!;
+      // In an exact match, the counterparty's row reads like ours.
+      const paired =
+        match.kind === 'exact'
+          ? { counterparty, ours: [own], theirs: [own.values], differences: match.differences, id }
+          : { ...pairedRows(rules, outcome, match), id };
       yield [paired, match.kind, ...status, passName(outcome.rules, match)];
     }
 }
@@ -217,7 +223,10 @@ function* sideBySide(
     for (let i = 1; i < entry.length; i++) start += `,${labelCells[i]!(entry[i] as string)}`;
     start += `,${labelCells[0]!(masked(counterparty))}`;
     const end = hasIds ? `,${csvCell(neutralise(masked(id!)))}\n` : '\n';
-    const amount = differenceOf(rules, paired);
+    const amount =
+      ours.length === 1 && theirs.length === 1 && ours[0]!.values === theirs[0]
+        ? 0n
+        : differenceOf(rules, paired);
     const difference =
       amount === null
         ? ''

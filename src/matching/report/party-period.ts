@@ -113,8 +113,8 @@ function latestDay(
       const day = row[date] as bigint;
       return latest === null || day > latest ? day : latest;
     }, null);
-  const own = [...outcomes.flatMap(({ ownRows }) => ownRows), ...breaks.flatMap(({ ours }) => ours)];
-  return latestOf(own.map(({ values }) => values)) ?? latestOf(breaks.flatMap(({ theirs }) => theirs)) ?? 0n;
+  const own = breaks.flatMap(valuesOf).concat(...outcomes.map(({ rows, side }) => rows[side]));
+  return latestOf(own) ?? latestOf(breaks.flatMap(({ theirs }) => theirs)) ?? 0n;
 }
 
 const valuesOf = ({ ours }: PairedRows): SharedRow[] => ours.map(({ values }) => values);

@@ -35,7 +35,10 @@ export function* proofLines(rules: MatchingRules, pairs: readonly CoSignedPair[]
     const contents = leafContents(rules, outcome);
     if (contents.length === 0) continue;
     yield `"${toHex(encode(pairCodec, { coSigned, bodyKey, matches: contents.length }))}"\n`;
-    for (const content of contents) yield `"${toHex(content)}"\n`;
+    const { buffer, byteOffset, length } = contents.bytes;
+    const bytes = Buffer.from(buffer, byteOffset, length);
+    for (let leaf = 0; leaf < contents.length; leaf++)
+      yield `"${bytes.toString('hex', contents.offsets[leaf], contents.offsets[leaf + 1])}"\n`;
   }
 }
 

@@ -5,11 +5,13 @@ import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
-import { type Consortium, createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
+import { type Consortium, createConsortium, freshBytes, keysFrom } from '../../protocol/local/consortium.js';
+import { dryRunSecrets } from '../../protocol/local/dry-run-secrets.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { Random } from '../../protocol/local/random.js';
 import { networkPreset } from '../../sim/network/presets.js';
 import { Book } from '../core/book/book.js';
+import { MemoryBookStore } from '../core/book/store.js';
 import { unreportedResults } from '../core/pair/chain.js';
 import { pairResultDocument } from '../core/pair/document.js';
 import { MatchingSimulation } from './simulation.js';
@@ -62,7 +64,7 @@ export async function simulateMatching(options: SimulateMatchingOptions): Promis
   });
   if (!(options.books instanceof Map)) optionError('books', 'is not a map with the rows of each party');
   const books = [...options.books].map(([name, rows]) => {
-    const book = new Book(matchingRules(options.schema), name);
+    const book = new Book(matchingRules(options.schema), name, new MemoryBookStore('one-period'));
     book.import({ kind: 'full', rows, digest: '', day: 0 });
     return book;
   });
@@ -160,9 +162,17 @@ async function createSimulation(
       random: random.fork('consortium'),
       parameters: { delta: network.deltaMs },
       // The seeded generator is predictable, so an unseeded run must not derive its keys, and with them its salts, from it.
-      keys: seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined,
+      keys: seed === undefined ? ids.map(() => keysFrom(suite.bls, dryRunSecrets(freshBytes()))) : undefined,
     });
-  return new MatchingSimulation({ consortium, suite, network, random, books, byzantine });
+  return new MatchingSimulation({
+    consortium,
+    suite,
+    network,
+    random,
+    books,
+    byzantine,
+    conclusions: new Map(),
+  });
 }
 
 /** Returns the strategy of each Byzantine party, by its index. */

@@ -9,7 +9,7 @@ import type { NetworkModel } from '../../sim/network/network.js';
 import type { TraceEvent } from '../../sim/network/trace.js';
 import { SILENT_NODE, World } from '../../sim/network/world.js';
 import type { Book } from '../core/book/book.js';
-import { chainsIn } from '../core/pair/chain.js';
+import { type ChainOptions, chainsIn } from '../core/pair/chain.js';
 import { readPairMessage } from '../core/pair/messages.js';
 import { pairResultDigest } from '../core/pair/result.js';
 import { createStrategy, type Strategy } from './adversaries.js';
@@ -17,7 +17,7 @@ import { MatchingNode, type StepFilter } from './matching-node.js';
 import type { MatchingAdversary } from './types.js';
 
 /** The options of a {@link MatchingSimulation}. Banks are named by their index in the manifest. */
-export interface MatchingSimulationOptions {
+export interface MatchingSimulationOptions extends Pick<ChainOptions, 'conclusions'> {
   readonly consortium: Consortium;
   readonly suite: Suite;
   readonly network: NetworkModel;
@@ -88,7 +88,13 @@ export class MatchingSimulation {
       );
     }
     return new MatchingNode({
-      bank: { manifest: consortium.manifest, suite, secrets: consortium.secrets[index]!, book },
+      bank: {
+        manifest: consortium.manifest,
+        suite,
+        secrets: consortium.secrets[index]!,
+        book,
+        conclusions: this.options.conclusions,
+      },
       filter: this.strategies.get(index)?.filter ?? observe?.(index) ?? ((_, step) => step()),
       random,
       crashes: crashes.filter(({ bank }) => bank === index),

@@ -5,6 +5,7 @@
  */
 
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
 import { bookError, cancelledRows, expectConfirmed, identifyRows, isSameRow } from './import.js';
@@ -104,6 +105,7 @@ export class Book {
    * @throws `BookError`
    */
   import(source: BookExport): ImportSummary {
+    if (this.store.lifetime) return this.#importOnce(source);
     return this.store.transaction(() => {
       const rows = identifyRows(this.rules, source);
       const restarting = this.#storedPairs.filter(({ restart }) => restart.approval && !restart.isComplete);
@@ -165,6 +167,30 @@ export class Book {
   /** Compares the book's totals with those that its exports have stated. */
   checks(): BalanceCheck[] {
     return this.isOutdated ? [] : checkBalances(this.#stated, this.balances());
+  }
+
+  /** Takes in the only export, whose rows go by their places. */
+  #importOnce(source: BookExport): ImportSummary {
+    let order = 0;
+    for (const { counterparty, values, line, isCancelled } of source.rows) {
+      if (isCancelled) continue;
+      const item = {
+        id: `${order}`,
+        counterparty,
+        values: fillReference(this.rules, values),
+        line,
+        since: source.day,
+        order: order++,
+      };
+      this.enter(counterparty).open.set(item.id, item);
+    }
+    for (const pair of this.pairs) pair.offset(source.day);
+    recordStated(this.rules, this.#stated, source, {
+      balances: this.balances(),
+      isComplete: true,
+      hasChanged: true,
+    });
+    return { added: order, amended: 0, cancelled: 0, isRepeat: false };
   }
 
   #change(source: BookExport, rows: ReturnType<typeof identifyRows>): Omit<ImportSummary, 'isRepeat'> {

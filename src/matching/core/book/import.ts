@@ -32,13 +32,12 @@ export const isSameRow = ({ shared }: MatchingRules, a: BookRow, b: BookRow): bo
 /** Returns the rows of an export by id, with their references filled, and with null for one that is marked as cancelled. */
 export function identifyRows(
   rules: MatchingRules,
-  { kind, rows, digest, isOnly }: BookExport,
+  { kind, rows, digest }: BookExport,
 ): Map<string, BookRow | null> {
   const identified = new Map<string, BookRow | null>();
   const copies = new Map<string, number>();
   /** Equal rows of a full export are counted, and every row of additions is new. */
   const createId = ({ counterparty, values }: Omit<BookRow, 'id'>): string => {
-    if (isOnly) return `\0${identified.size}`;
     const name = kind === 'full' ? rowText([counterparty, ...sharedRow(rules, values, 'first')]) : digest;
     copies.set(name, (copies.get(name) ?? 0) + 1);
     return `${name}#${copies.get(name)}`;

@@ -3,6 +3,7 @@
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { addReconciled, type BalanceProof, proveBalances, type ReconciledTotal } from '../balance-proof.js';
 import { findOffsets } from '../matcher/preparation.js';
+import { reconcilingMatches } from '../pair/body.js';
 import {
   actionRows,
   contentsOf,
@@ -106,7 +107,7 @@ export class PairBook {
     private readonly rules: MatchingRules,
     readonly counterparty: string,
     readonly side: Side,
-    store: BookStore,
+    private readonly store: BookStore,
   ) {
     this.open = store.table(`open/${counterparty}`);
     this.matches = store.table(`matches/${counterparty}`);
@@ -212,7 +213,7 @@ export class PairBook {
   /** Applies the pair's next co-signed result. */
   apply(outcome: PairOutcome): void {
     const { rules } = this;
-    const { period, day, isRestart, requested, dissolved, agreed } = outcome;
+    const { day, isRestart, requested, dissolved, agreed } = outcome;
     const last = this.#last;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
     for (const match of ended) {
@@ -220,29 +221,16 @@ export class PairBook {
       this.matches.delete(keyOf(match));
       this.#due.delete(keyOf(match));
     }
-    const added: StandingMatch[] = [];
-    for (const match of outcome.matches.matches) {
-      const { kind, pass } = match;
-      if (kind === 'with-differences') continue;
-      const { counterparty, ours, theirs } = this.#rowsAt(outcome, match);
-      const name = { period, leaf: added.length };
-      added.push({ period, leaf: name.leaf, day, kind, pass, counterparty, ours, theirs });
-      this.matches.set(keyOf(name), added.at(-1)!);
-      // An export or a write-off may have come between the offer and the last signature.
-      const live = this.#stillOpen(ours);
-      for (const item of live) this.#move(item, name);
-      if (live.length < ours.length) this.#withdraw(name, false);
-    }
-    const rowsOf = (matches: readonly StandingMatch[]) => ({
-      ours: matches.flatMap(({ ours }) => valuesOf(ours)),
-      theirs: matches.flatMap(({ theirs }) => theirs),
-    });
-    const matched = addReconciled(
-      rules,
-      addReconciled(rules, last.matched, rowsOf(ended), -1n),
-      rowsOf(added),
-    );
     const findings = this.#findingsOf(outcome, last);
+    if (this.store.lifetime) {
+      this.open.clear();
+      for (const item of findings.flatMap(({ ours }) => ours as Item[])) this.open.set(item.id, item);
+    } else this.#addMatches(outcome);
+    const sign = rules.payer || rules.mirrors[rules.amount] ? -1n : 1n;
+    const matched =
+      this.side === 'first'
+        ? agreed
+        : agreed.map((each) => ({ ...each, ours: sign * each.theirs, theirs: sign * each.ours }));
     const proposals = outcome.matches.proposals.map(({ pass, reason, differences, ...indexes }) => ({
       ...this.#rowsAt(outcome, indexes),
       pass,
@@ -253,6 +241,28 @@ export class PairBook {
     this.#expireDecisions(outcome, findings);
     if (isRestart) this.#restarts.delete(this.counterparty);
     if (ended.length > 0) this.offset(day);
+  }
+
+  #addMatches(outcome: PairOutcome): void {
+    const { period, day } = outcome;
+    for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+      const { counterparty, ours, theirs } = this.#rowsAt(outcome, match);
+      const name = { period, leaf };
+      this.matches.set(keyOf(name), {
+        period,
+        leaf,
+        day,
+        kind: match.kind,
+        pass: match.pass,
+        counterparty,
+        ours,
+        theirs,
+      });
+      // An export or a write-off may have come between the offer and the last signature.
+      const live = this.#stillOpen(ours);
+      for (const item of live) this.#move(item, name);
+      if (live.length < ours.length) this.#withdraw(name, false);
+    }
   }
 
   /** Forgets all rows. The caller clears the closed ones. */

@@ -12,6 +12,8 @@ export interface Table<T> {
 
 /** Named tables, which exist as soon as they are named. */
 export interface BookStore {
+  /** Set if the store ends after one export and one period. Rows then need no lasting id, and matches no record. */
+  readonly lifetime?: 'one-period' | undefined;
   table<T>(name: string): Table<T>;
   /** Makes all writes of a function durable, or none. Within another transaction, it is part of that one. */
   transaction<T>(write: () => T): T;
@@ -20,6 +22,8 @@ export interface BookStore {
 /** A store that keeps the values themselves. It cannot undo a transaction, so writers check before they change. */
 export class MemoryBookStore implements BookStore {
   readonly tables = new Map<string, Map<string, unknown>>();
+
+  constructor(readonly lifetime?: 'one-period') {}
 
   table<T>(name: string): Table<T> {
     if (!this.tables.has(name)) this.tables.set(name, new Map());

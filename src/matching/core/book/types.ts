@@ -34,8 +34,6 @@ export interface BookExport {
     readonly currency: string;
     readonly amount: bigint;
   }[];
-  /** Set if no export will follow, so that a row need not be recognised again. */
-  readonly isOnly?: boolean;
   /** The day of the reading. */
   readonly day: number;
 }

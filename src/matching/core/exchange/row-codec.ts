@@ -7,6 +7,7 @@ import type { Field } from '../../../data/schema/field.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { cellCodec } from '../../../data/schema/record.js';
 import { checkValue, type Value } from '../../../data/schema/value.js';
+import { compareRows } from '../rows.js';
 import type { SharedRow } from '../types.js';
 
 /** Returns the codec of a field's values. Reading refuses a value that is invalid for the field. */
@@ -35,6 +36,60 @@ export function sharedRowCodec(rules: MatchingRules, fields = rules.shared): Cod
       return row;
     },
   };
+}
+
+/** Strings of bytes in one buffer, because allocating one for each takes longer than encoding it. */
+export class PackedBytes {
+  /** @param offsets the start of each string, and then the end of the last */
+  constructor(
+    readonly bytes: Uint8Array,
+    readonly offsets: Uint32Array,
+  ) {}
+
+  /** Packs what `write` appends for each index. */
+  static of(length: number, write: (writer: Writer, index: number) => void): PackedBytes {
+    const writer = new Writer();
+    const offsets = new Uint32Array(length + 1);
+    for (let index = 0; index < length; index++) {
+      write(writer, index);
+      offsets[index + 1] = writer.length;
+    }
+    return new PackedBytes(writer.view(), offsets);
+  }
+
+  get length(): number {
+    return this.offsets.length - 1;
+  }
+
+  at(index: number): Uint8Array {
+    return this.bytes.subarray(this.offsets[index], this.offsets[index + 1]);
+  }
+}
+
+const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
+
+/**
+ * Returns the canonical bytes of each row. A list, which must not change, is encoded once for its commitment, its ids and
+ * the leaves of its result.
+ * @param similar another list in canonical order. The bytes of the row objects that both have are copied from it.
+ */
+export function encodeRows(
+  rules: MatchingRules,
+  rows: readonly SharedRow[],
+  similar?: readonly SharedRow[],
+): PackedBytes {
+  if (encodings.has(rows)) return encodings.get(rows)!;
+  const codec = sharedRowCodec(rules);
+  const known = similar && encodeRows(rules, similar);
+  let at = 0;
+  const encoded = PackedBytes.of(rows.length, (writer, index) => {
+    const row = rows[index]!;
+    while (similar && at < similar.length && similar[at] !== row && compareRows(similar[at]!, row) < 0) at++;
+    if (similar?.[at] === row) writer.bytes(known!.at(at++));
+    else codec.write(writer, row);
+  });
+  encodings.set(rows, encoded);
+  return encoded;
 }
 
 /** Writes some fields of rows column by column, which compresses better than row by row. */
@@ -93,10 +148,7 @@ export function commitRows(
   rows: readonly SharedRow[],
   seed: Uint8Array,
 ): RowCommitment {
-  const codec = sharedRowCodec(rules);
-  const writer = new Writer();
-  for (const row of rows) codec.write(writer, row);
-  const encoded = writer.view();
+  const encoded = encodeRows(rules, rows).bytes;
   const root = hash('pair-rows', seed, uint64(rows.length), encoded);
   return { root, count: rows.length, bytes: encoded.length };
 }

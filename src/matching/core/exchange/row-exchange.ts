@@ -43,7 +43,7 @@ import {
   sampleSize,
   symbolLimit,
 } from './plan.js';
-import { commitRows, type RowCommitment, readColumns, writeColumns } from './row-codec.js';
+import { commitRows, encodeRows, type RowCommitment, readColumns, writeColumns } from './row-codec.js';
 import {
   compareSample,
   ExchangeKeys,
@@ -417,6 +417,7 @@ export class RowExchange {
 
   #areTheirs(rows: readonly SharedRow[]): boolean {
     const { rules, side, seeds } = this.#options;
+    encodeRows(rules, rows, this.#options.rows);
     const { root, count, bytes } = commitRows(rules, rows, seeds[otherSide(side)]);
     return (
       equalBytes(root, this.#theirs.root) && count === this.#theirs.count && bytes === this.#theirs.bytes

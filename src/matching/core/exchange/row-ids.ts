@@ -1,7 +1,7 @@
 /** The 8-byte ids by which two banks find their equal rows, and the sample by which they choose the fields in an id. */
 
 import { utf8 } from '../../../crypto/encoding/bytes.js';
-import { encode, Writer } from '../../../crypto/encoding/encoding.js';
+import { encode } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import {
   SIPHASH_KEY_LENGTH,
@@ -15,7 +15,7 @@ import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import type { ItemHasher } from '../../../data/sketch/sketch-key.js';
 import type { BothSides, SharedRow } from '../types.js';
-import { sharedRowCodec } from './row-codec.js';
+import { encodeRows, PackedBytes, sharedRowCodec } from './row-codec.js';
 
 /** The length of an id in bytes. */
 export const ID_BYTES = 8;
@@ -52,17 +52,18 @@ function hashRows(
     rules.shared.filter((field) => !columns.includes(field)),
   );
   const hashes = new Uint8Array(ID_BYTES * rows.length);
-  const writer = new Writer();
+  const encoded =
+    columns.length === 0
+      ? encodeRows(rules, rows)
+      : PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!));
   const key = sipHashKey(keys.ids);
   const view = viewOf(hashes);
   const digest = new Uint32Array(4);
-  rows.forEach((row, index) => {
-    writer.clear();
-    codec.write(writer, row);
-    sipHashBytes(key, writer.view(), digest);
+  for (let index = 0; index < rows.length; index++) {
+    sipHashBytes(key, encoded.at(index), digest);
     view.setUint32(ID_BYTES * index, digest[0]!, true);
     view.setUint32(ID_BYTES * index + 4, digest[1]!, true);
-  });
+  }
   return hashes;
 }
 
@@ -92,7 +93,13 @@ export class RowIds {
     const hashes = viewOf(this.bytes.slice());
     const ids = viewOf(this.bytes);
     // The sort is stable, so rows with the same hash follow one another in their own order.
-    const order = rows.map((_, index) => index).sort((a, b) => compareIds(hashes, a, hashes, b));
+    // A native sort by the leading bits, with the index below them, leaves little for the comparisons to do.
+    const leading = new Float64Array(rows.length)
+      .map((_, index) => (hashes.getUint32(ID_BYTES * index) >>> 4) * 2 ** 25 + index)
+      .sort();
+    const order = rows
+      .map((_, at) => (leading[at]! % 2 ** 25) | 0)
+      .sort((a, b) => compareIds(hashes, a, hashes, b));
     for (let at = 1; at < order.length; at++) {
       const earlier = order[at - 1]!;
       if (compareIds(hashes, earlier, hashes, order[at]!) === 0)
@@ -119,14 +126,7 @@ export class RowIds {
 
   /** The rateless sketch of the ids. */
   get sketch(): Sketch<ItemHasher> {
-    this.#sketch ??= new Sketch(
-      SketchItems.fromItems<ItemHasher>(
-        this.keys,
-        Array.from({ length: this.bytes.length / ID_BYTES }, (_, i) =>
-          this.bytes.subarray(ID_BYTES * i, ID_BYTES * (i + 1)),
-        ),
-      ),
-    );
+    this.#sketch ??= new Sketch(SketchItems.fromJoined<ItemHasher>(this.keys, this.bytes));
     return this.#sketch;
   }
 

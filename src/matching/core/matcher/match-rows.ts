@@ -39,6 +39,8 @@ type Indexes = BothSides<readonly number[]>;
 type GradedRows = PairRows & Pick<IndexedMatch, 'kind' | 'pass'>;
 
 interface History {
+  /** Whether both lists are already in canonical order. */
+  readonly isSorted?: boolean;
   readonly handOnly: Indexes;
   readonly withdrawn: readonly GradedRows[];
 }
@@ -60,12 +62,17 @@ export function matchRows(
   history: History = { handOnly: { first: [], second: [] }, withdrawn: [] },
 ): PairMatches & { readonly takesEffect: readonly ManualMatch[] } {
   const matches: IndexedMatch[] = [];
-  const takesEffect = manual.length === 0 ? [] : matchManually(rules, rows, manual, matches);
+  const order = mapSides((side) =>
+    history.isSorted
+      ? new Uint32Array(rows[side].length).map((_, index) => index)
+      : sortRows(rows[side], rules.shared).order,
+  );
+  const takesEffect = manual.length === 0 ? [] : matchManually(rules, rows, order, manual, matches);
   const held = mapSides((side) => {
     const matched = new Set(matches.flatMap((each) => each[side]));
     return history.handOnly[side].filter((index) => !matched.has(index));
   });
-  const candidates = matchEqualRows(rules, rows, matches, held);
+  const candidates = matchEqualRows(rows, order, matches, held);
   const found = { matches: [] as IndexedMatch[], proposed: [] as IndexedMatch[] };
   let open = candidates;
   for (const [number, pass] of rules.passes.entries()) {
@@ -211,12 +218,12 @@ function lowerBound(rows: readonly SharedRow[], order: Uint32Array, row: SharedR
 
 /** Adds the manual matches that can take effect, and returns them. */
 function matchManually(
-  { shared, currency, account }: MatchingRules,
+  { currency, account }: MatchingRules,
   rows: PairRows,
+  order: BothSides<Uint32Array>,
   manual: readonly ManualMatch[],
   matches: IndexedMatch[],
 ): ManualMatch[] {
-  const order = { first: sortRows(rows.first, shared).order, second: sortRows(rows.second, shared).order };
   // The number of rows that are taken from each run of equal rows, by the place at which the run starts.
   const taken = { first: new Map<number, number>(), second: new Map<number, number>() };
   return manual.filter((action) => {
@@ -249,46 +256,44 @@ function matchManually(
  * candidates, in canonical order.
  */
 function matchEqualRows(
-  { shared }: MatchingRules,
   rows: PairRows,
+  order: BothSides<Uint32Array>,
   matches: IndexedMatch[],
   held: Indexes,
 ): Candidate[] {
-  const offset = rows.first.length;
-  const { order, isTied } = sortRows(rows.first.concat(rows.second), shared);
-  const isMatched = new Uint8Array(order.length);
-  for (const { first, second } of [...matches, held]) {
-    for (const index of first) isMatched[index] = 1;
-    for (const index of second) isMatched[offset + index] = 1;
-  }
-  const candidates: Candidate[] = [];
-  const keep = (side: Side, places: Uint32Array, less: number): void => {
-    const indexes: number[] = new Array(places.length);
-    for (let i = 0; i < places.length; i++) indexes[i] = places[i]! - less;
+  const { first, second } = mapSides((side) => {
+    const taken = new Set([...matches, held].flatMap((each) => each[side]));
+    return taken.size === 0 ? order[side] : order[side].filter((index) => !taken.has(index));
+  });
+  const candidates: (Candidate & { indexes: number[] })[] = [];
+  const keep = (side: Side, index: number): void => {
+    const row = rows[side][index]!;
+    const last = candidates.at(-1);
+    if (last?.side === side && compareRows(last.values, row) === 0) last.indexes.push(index);
     // Copies lie together in memory, which makes the passes faster.
-    const values = rows[side][indexes[0]!]!.slice();
-    candidates.push({ side, values, indexes, members: null, taken: 0, ambiguous: 0 });
+    else
+      candidates.push({ side, values: row.slice(), indexes: [index], members: null, taken: 0, ambiguous: 0 });
   };
-  for (let next = 0; next < order.length; ) {
-    // The open rows of a run of equal rows move to its front. The sort is stable, so the first bank's come first.
-    const start = next;
-    let middle = start;
-    let end = start;
-    do {
-      const index = order[next++]!;
-      if (isMatched[index]) continue;
-      order[end++] = index;
-      if (index < offset) middle = end;
-    } while (isTied[next]);
-    const pairs = Math.min(middle - start, end - middle);
-    for (let i = 0; i < pairs; i++) {
-      const first = [order[start + i]!];
-      const second = [order[middle + i]! - offset];
-      matches.push({ kind: 'exact', pass: null, differences: NO_DIFFERENCES, first, second });
-    }
-    if (start + pairs < middle) keep('first', order.subarray(start + pairs, middle), 0);
-    if (middle + pairs < end) keep('second', order.subarray(middle + pairs, end), offset);
+  let i = 0;
+  let j = 0;
+  while (i < first.length && j < second.length) {
+    const a = rows.first[first[i]!]!;
+    const b = rows.second[second[j]!]!;
+    // After a row exchange, most equal rows are one object.
+    const comparison = a === b ? 0 : compareRows(a, b);
+    if (comparison < 0) keep('first', first[i++]!);
+    else if (comparison > 0) keep('second', second[j++]!);
+    else
+      matches.push({
+        kind: 'exact',
+        pass: null,
+        differences: NO_DIFFERENCES,
+        first: [first[i++]!],
+        second: [second[j++]!],
+      });
   }
+  while (i < first.length) keep('first', first[i++]!);
+  while (j < second.length) keep('second', second[j++]!);
   return candidates;
 }
 

@@ -7,14 +7,22 @@
  */
 
 import { uint64 } from '../../../crypto/encoding/bytes.js';
-import { type Codec, list, oneOf, restricted, struct, Writer } from '../../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  list,
+  oneOf,
+  restricted,
+  struct,
+  varint,
+  type Writer,
+} from '../../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../../crypto/hashes/hash.js';
 import type { WriteMessage } from '../../../crypto/hashes/sha256.js';
 import { joinedLeafHash, nodeHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import { sharedRowCodec } from '../exchange/row-codec.js';
-import type { BothSides, IndexedMatch, MatchKind, PairOutcome, SharedRow } from '../types.js';
+import { encodeRows, PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
+import type { BothSides, IndexedMatch, MatchKind, PairMatches, PairOutcome, SharedRow } from '../types.js';
 
 /** The length of every path. */
 export const BODY_DEPTH = 24;
@@ -22,7 +30,7 @@ export const BODY_DEPTH = 24;
 /** The number of positions, and so the most rows that any limit can allow. */
 export const BODY_SIZE = 2 ** BODY_DEPTH;
 
-const RECONCILING_KINDS = ['exact', 'within-tolerance', 'grouped', 'manual'] as const;
+const kindCodec = oneOf(['exact', 'within-tolerance', 'grouped', 'manual'] as const, 'kind');
 
 /** A match that reconciles its rows, with the rows themselves, in the first bank's orientation. */
 export interface ReconciledMatch extends BothSides<readonly SharedRow[]> {
@@ -32,30 +40,40 @@ export interface ReconciledMatch extends BothSides<readonly SharedRow[]> {
 /** Returns the codec of a leaf's content. */
 export function reconciledMatchCodec(rules: MatchingRules): Codec<ReconciledMatch> {
   const rows = restricted(list(sharedRowCodec(rules), BODY_SIZE, 'rows'), 'rows', ({ length }) => length > 0);
-  return struct<ReconciledMatch>({ kind: oneOf(RECONCILING_KINDS, 'kind'), first: rows, second: rows });
+  return struct<ReconciledMatch>({ kind: kindCodec, first: rows, second: rows });
 }
 
 /** Returns the matches that have a leaf, in the order of the leaves. */
-export const reconcilingMatches = ({ matches }: PairOutcome): IndexedMatch[] =>
+export const reconcilingMatches = ({ matches }: Pick<PairOutcome, 'matches'>): IndexedMatch[] =>
   matches.matches.filter(({ kind }) => kind !== 'with-differences');
 
-/** Returns the content of each leaf. */
-export function leafContents(rules: MatchingRules, outcome: PairOutcome): Uint8Array[] {
-  const codec = reconciledMatchCodec(rules);
-  const rowsAt = (rows: readonly SharedRow[], indexes: readonly number[]): SharedRow[] =>
-    (indexes.length > 1 ? indexes.toSorted((a, b) => a - b) : indexes).map((index) => rows[index]!);
-  // The leaves share one buffer, because allocating one for each takes longer than encoding it.
-  const writer = new Writer();
-  const ends = reconcilingMatches(outcome).map(({ kind, first, second }) => {
-    codec.write(writer, {
-      kind: kind as ReconciledMatch['kind'],
-      first: rowsAt(outcome.rows.first, first),
-      second: rowsAt(outcome.rows.second, second),
-    });
-    return writer.length;
+/** The contents of a result's leaves, in an array or packed. */
+export type LeafContents = { readonly length: number; at(leaf: number): Uint8Array | undefined };
+
+const contentsByMatches = new WeakMap<PairMatches, PackedBytes>();
+
+/** Returns the content of each leaf, as {@link reconciledMatchCodec} has it, from the bytes of the rows. */
+export function leafContents(
+  rules: MatchingRules,
+  outcome: Pick<PairOutcome, 'rows' | 'matches'>,
+): PackedBytes {
+  if (contentsByMatches.has(outcome.matches)) return contentsByMatches.get(outcome.matches)!;
+  const matches = reconcilingMatches(outcome);
+  const first = encodeRows(rules, outcome.rows.first);
+  const second = encodeRows(rules, outcome.rows.second, outcome.rows.first);
+  const writeRows = (writer: Writer, rows: PackedBytes, indexes: readonly number[]): void => {
+    varint.write(writer, indexes.length);
+    for (const index of indexes.length > 1 ? indexes.toSorted((a, b) => a - b) : indexes)
+      writer.bytes(rows.at(index));
+  };
+  const contents = PackedBytes.of(matches.length, (writer, leaf) => {
+    const match = matches[leaf]!;
+    kindCodec.write(writer, match.kind as ReconciledMatch['kind']);
+    writeRows(writer, first, match.first);
+    writeRows(writer, second, match.second);
   });
-  const bytes = writer.view();
-  return ends.map((end, leaf) => bytes.subarray(ends[leaf - 1] ?? 0, end));
+  contentsByMatches.set(outcome.matches, contents);
+  return contents;
 }
 
 /** Returns the hash of a leaf, from its salt of 32 bytes and its content. */
@@ -83,7 +101,7 @@ export class BodyTree {
    * @param key 32 secret bytes, from which all salts and fillers derive
    * @param contents the result of {@link leafContents}
    */
-  constructor(key: Uint8Array, contents: readonly Uint8Array[]) {
+  constructor(key: Uint8Array, contents: LeafContents) {
     this.#key = key;
     this.#mask = this.#derive(2 * BODY_SIZE).reduce((mask, byte) => (256 * mask + byte) % BODY_SIZE, 0);
     let height = 0;
@@ -93,7 +111,7 @@ export class BodyTree {
     const salts = this.#deriveFirst(width);
     for (let index = 0; index < width; index++) {
       const salt = salts.subarray(HASH_LENGTH * index, HASH_LENGTH * (index + 1));
-      const content = contents[index];
+      const content = index < contents.length && contents.at(index);
       leaves.set(content ? saltedLeaf(salt, content) : salt, HASH_LENGTH * ((index ^ this.#mask) % width));
     }
     this.#subtree = new MerkleTree(leaves);
@@ -122,7 +140,7 @@ export class BodyTree {
   #deriveFirst(count: number): Uint8Array {
     const derived = new Uint8Array(HASH_LENGTH * count);
     const writeLabel: WriteMessage = (label, memory, at) => {
-      memory.set(uint64(label), at);
+      for (let i = 0; i < 8; i++) memory[at + i] = i < 4 ? 0 : label >>> (8 * (7 - i));
       return at + 8;
     };
     hashEach('pair-body', [this.#key], count, writeLabel, derived);

@@ -6,7 +6,7 @@
  * that the other bank sends can make this one repeat a step or change a key. A crash ends the attempt.
  */
 
-import { equalBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
+import { equalBytes, joinBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
@@ -63,6 +63,14 @@ export type SessionFailure =
   | 'PAIR_ROWS_CHANGED'
   | 'PAIR_RESULT_DIFFERS';
 
+/** The part of a result that is the same work at both banks. */
+export interface Conclusion extends Pick<PairOutcome, 'rows' | 'matches' | 'agreed'> {
+  readonly takesEffect: PairOutcome['manual'];
+  readonly open: PairOutcome['rows'];
+  readonly bodyKey: Uint8Array;
+  readonly body: Uint8Array;
+}
+
 /** The options of a {@link PairSession}. */
 export interface PairSessionOptions {
   readonly rules: MatchingRules;
@@ -74,6 +82,8 @@ export interface PairSessionOptions {
   /** 32 secret bytes that no other attempt has. */
   readonly seed: Uint8Array;
   readonly limits: PairLimits;
+  /** Lets two banks in one process conclude their first period once, as `memoisedSuite` lets them verify once. */
+  readonly conclusions?: Map<string, Conclusion> | undefined;
   /** Sends a message over a link that may lose, repeat and reorder it. */
   send(message: SessionMessage): void;
 }
@@ -209,16 +219,33 @@ export class PairSession {
   /** Runs the matcher, and builds the result. */
   #conclude(theirs: readonly SharedRow[], secret: Uint8Array, common: readonly ListedAction[]): ComputedPair {
     const { rules, side, head, input } = this.options;
-    const rows = bothSides(side, this.#own.shared, theirs);
-    const locator = new RowLocator(rows);
+    const { first, second } = this.#commitments!;
+    const offered = bothSides(side, this.#own.shared, theirs);
+    const locator = new RowLocator(offered);
     const undone = input.dissolved.filter((match) => match.byHand && locator.take(match));
     const withdrawn = input.dissolved.filter(({ byHand }) => !byHand);
-    const actions = common.map(({ action }) => action);
-    const { takesEffect, ...matches } = matchRows(rules, rows, actions, {
-      handOnly: locator.taken,
-      withdrawn,
-    });
-    const { reconciled, open } = divide(rows, matches);
+    const compute = (): Conclusion => {
+      const actions = common.map(({ action }) => action);
+      const history = { isSorted: true, handOnly: locator.taken, withdrawn };
+      const { takesEffect, ...matches } = matchRows(rules, offered, actions, history);
+      const manual = joinBytes(
+        common.flatMap(({ action, digest }) => (takesEffect.includes(action) ? [digest] : [])),
+      );
+      const bodyKey = hash('pair-body', secret, first.root, second.root, manual);
+      const body = new BodyTree(bodyKey, leafContents(rules, { rows: offered, matches })).root;
+      const { reconciled, open } = divide(offered, matches);
+      const agreed = addReconciled(rules, input.agreed, {
+        ours: reconciled.first,
+        theirs: reconciled.second,
+      });
+      return { rows: offered, matches, takesEffect, open, agreed, bodyKey, body };
+    };
+    // Without history and manual matches, the conclusion depends on nothing but the seeds and the committed rows.
+    const shared = head.parent === null && common.length === 0 ? this.options.conclusions : undefined;
+    const key = toHex(joinBytes([secret, first.root, second.root]));
+    const conclusion = shared?.get(key) ?? compute();
+    if (!shared?.delete(key)) shared?.set(key, conclusion);
+    const { rows, matches, takesEffect, open, agreed, bodyKey, body } = conclusion;
     const remaining = new RowLocator(open);
     const stillMatters = (match: DissolvedMatch) =>
       match.byHand ? remaining.take(match) : remaining.hasAny(match);
@@ -236,17 +263,12 @@ export class PairSession {
       requested: input.requested,
       unknown: input.unknown,
       dissolved: [...undone, ...withdrawn].filter(stillMatters),
-      agreed: addReconciled(rules, input.agreed, { ours: reconciled.first, theirs: reconciled.second }),
+      agreed,
     };
-    const { first, second } = this.#commitments!;
-    const manual = joinBytes(
-      common.flatMap(({ action, digest }) => (takesEffect.includes(action) ? [digest] : [])),
-    );
-    const bodyKey = hash('pair-body', secret, first.root, second.root, manual);
     const names = input.withdrawn.map(({ period, leaf, byHand }) => [period, leaf, byHand]);
     const result: PairResult = {
       ...head,
-      body: new BodyTree(bodyKey, leafContents(rules, outcome)).root,
+      body,
       withdrawals: hash('pair-withdrawals', bodyKey, utf8(JSON.stringify(names))),
       balance: balanceDigest(balanceSalt(bodyKey), outcome.agreed),
     };
