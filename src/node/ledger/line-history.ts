@@ -52,6 +52,19 @@ class HistoryFile extends StateFile {
   }
 }
 
+/** Deletes versions in one transaction. Returns false, and deletes none, if SQLite finds damage. */
+function tryDelete(file: StateFile, names: readonly string[]): boolean {
+  try {
+    file.transaction(() => {
+      for (const name of names) file.setPieces(name, []);
+    });
+    return true;
+  } catch (error) {
+    if (isDamage((error as Error).cause)) return false;
+    throw error;
+  }
+}
+
 /** Compares two lists as multisets. */
 function compare(before: readonly string[], after: readonly string[]) {
   const counts = new Map<string, number>();
@@ -130,7 +143,8 @@ export class LineHistory {
   }
 
   /**
-   * Deletes the deltas that neither this version nor a later one needs.
+   * Deletes the deltas that neither this version nor a later one needs. SQLite cannot delete one whose pages are
+   * damaged. That one stays, because setting the file aside would lose the intact versions too.
    * @throws `OUTPUT_FAILED`
    */
   pruneBefore(changedIn: number): void {
@@ -138,9 +152,8 @@ export class LineHistory {
       const older = (unlessRefused(() => file.names()) ?? []).filter((name) => Number(name) < changedIn);
       if (older.length === 0) return;
       const first = unlessRefused(() => this.read(changedIn))?.chain[0] ?? 0;
-      file.transaction(() => {
-        for (const name of older) if (Number(name) < first) file.setPieces(name, []);
-      });
+      const unneeded = older.filter((name) => Number(name) < first);
+      if (!tryDelete(file, unneeded)) for (const name of unneeded) tryDelete(file, [name]);
     });
   }
 

@@ -54,3 +54,19 @@ it('keeps few deltas of a changing list, and every one that a kept version needs
     expect(versions().length).toBeLessThanOrEqual(5);
   }
 });
+
+it('prunes around an old version whose pages are damaged, and keeps the current one', () => {
+  history().write(1, null, ['x'.repeat(50_000)]);
+  history().write(2, null, [...'ab']);
+  history().write(3, null, [...'cd']);
+  const file = folder.at('node.sqlite');
+  const bytes = readFileSync(file);
+  // SQLite's header has the page size here, and each page of a long value starts with the number of the next.
+  const pageBytes = bytes.readUInt16BE(16);
+  const page = bytes.indexOf('x'.repeat(pageBytes - 4)) - 4;
+  writeFileSync(file, bytes.fill(0, page, page + pageBytes));
+
+  history().pruneBefore(3);
+  expect(versions()).toEqual(['1', '3']);
+  expect(history().read(3)!.lines).toEqual([...'cd']);
+});
