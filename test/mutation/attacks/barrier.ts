@@ -425,6 +425,20 @@ const BARRIER: Attacks = {
     ];
   },
 
+  'a restored bank stores the records of an earlier epoch, and then reaches its saved one'() {
+    const sealed = { type: 'sealed', next: EPOCH + 1, run: NOON } as const;
+    const later = { ...go(NOON + DAY), epoch: EPOCH + 1 };
+    const bank = begun().step(sealed).at(later.run).hear([later, later, later]);
+    bank.restart().hear([go(later.run), go(later.run), go(later.run)]);
+    const isReplaced = bank.stored?.epoch === EPOCH;
+    bank.step(sealed).hear([later, later, later]);
+    const starts = bank.emitted('begin').filter(({ epoch }) => epoch === later.epoch);
+    return [
+      ...violation(!isReplaced || starts.length === 0, 'setup: the saved run has not lost its records'),
+      ...violation(starts.length > 1, 'recovery: the bank resumes a run without its records'),
+    ];
+  },
+
   'the others name an earlier run than the bank has begun'() {
     const earlier = go(NOON - DAY);
     return violation(

@@ -515,6 +515,15 @@ export const barrier = [
     alarm: /^commitment:/,
   },
   {
+    name: 'replaced-records-resumed',
+    fault: 'resumes a saved run whose records an earlier epoch has replaced',
+    guarantee: 'recovery: a restored node stops, and calls its state file damaged',
+    edits: [{ file: BARRIER, find: 'stored: undefined', replace: '' }],
+    campaign: 'barrier',
+    attack: 'a restored bank stores',
+    alarm: /^recovery:/,
+  },
+  {
     name: 'barrier-returns-to-earlier-run',
     fault: 'follows the others to an earlier run than it has begun',
     guarantee: 'a bank goes back to older records',

@@ -75,15 +75,6 @@ export const nodes = [
     alarm: /^broken:/,
   },
   {
-    name: 'replaced-records-resumed',
-    fault: 'resumes a saved run whose records an earlier epoch has replaced',
-    guarantee: 'recovery: a restored node stops, and calls its state file damaged',
-    edits: [{ file: 'protocol/barrier/start-barrier.ts', find: 'stored: undefined', replace: '' }],
-    campaign: 'nodes',
-    attack: 'a restored bank',
-    alarm: /node\.sqlite/,
-  },
-  {
     name: 'removed-bank-stays-down',
     fault: 'refuses to start once its removal is signed',
     guarantee: 'termination: the log lacks a quorum to close',
