@@ -15,7 +15,7 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'the files of a result survive a power failure': () => runSeed(31),
   'the banks go on after the only one with the seal has crashed before sending it': () => runSeed(196),
   'a bank starts after a power failure has left its old share half erased': () => runSeed(1111),
-  'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285, 1),
+  'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285, 5),
   'a bank that has missed two manifests says so, and follows once it is given the files': () => runSeed(1531),
   'a power failure while a lost log is replaced does not return a bank to the previous manifest': async () =>
     interruptRecovery(await cryptography()),
