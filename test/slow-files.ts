@@ -66,6 +66,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/bank/kept-table.test.ts',
   'test/node/bank/disk.test.ts',
   'test/node/bank/apply.test.ts',
+  'test/node/feeds/attacks.test.ts',
   'test/node/feeds/export-reader.test.ts',
   'test/node/feeds/export-state.test.ts',
   'test/data/base/claims.test.ts',

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import pg from 'pg';
 import { Folder } from '../cli/folder.js';
 import { reservePort } from '../ports.js';
@@ -13,10 +13,13 @@ export const POSTGRES_BIN =
     .map((version) => join(DEBIAN, version, 'bin'))
     .find((bin) => existsSync(join(bin, 'initdb')));
 
+/** The same for PostgreSQL 18, whose `pg_ctl` the variable names. */
+export const POSTGRES18_BIN = process.env.POSTGRES18_CTL && dirname(process.env.POSTGRES18_CTL);
+
 export const PASSWORD = 'hush @/#%zz+ hush';
 
 /** A temporary cluster on loopback that asks for a password, and whose defaults for days and zones are not ours. */
-export async function startPostgres() {
+export async function startPostgres(bin = POSTGRES_BIN!) {
   const folder = new Folder();
   const id = (flag: string) => Number(execFileSync('id', [flag, 'nobody']));
   // It refuses to run as root.
@@ -24,7 +27,7 @@ export async function startPostgres() {
   const secret = folder.write('password', PASSWORD);
   if (owner) for (const path of [folder.path, secret]) chownSync(path, owner.uid, owner.gid);
   const run = (program: string, ...args: string[]) =>
-    execFileSync(join(POSTGRES_BIN!, program), ['-D', 'data', ...args], {
+    execFileSync(join(bin, program), ['-D', 'data', ...args], {
       cwd: folder.path,
       stdio: 'pipe',
       ...owner,
@@ -45,13 +48,13 @@ export async function startPostgres() {
   const port = await reservePort();
   const options = `-F -h 127.0.0.1 -p ${port} -k '' -c DateStyle=German -c TimeZone=Asia/Kolkata`;
   run('pg_ctl', '-l', 'log', '-o', options, 'start');
-  const connect = async () => {
+  const connect = async (database = 'postgres') => {
     const client = new pg.Client({
       host: '127.0.0.1',
       port,
       user: 'bank',
       password: PASSWORD,
-      database: 'postgres',
+      database,
     });
     await client.connect();
     await client.query("SET DateStyle = ISO; SET TimeZone = 'UTC'");

@@ -148,7 +148,7 @@ const BANK: Area = {
     FEED_DRIFTED:
       'Find out which changes the feed loses. The bank takes the records of the source, and sits out until a check passes.',
     FEED_FAILED:
-      'Restore the connection to the source. The bank sits out, and reads the source again by itself.',
+      'Restore the connection to the source, or end the transaction that delays the feed. The bank reads the source again by itself.',
     FEED_OVERFLOW: 'Nothing is lost. If it repeats, run epochs more often.',
     LEDGER_REFUSED:
       "Follow `reason`: look at the break again with `concordat breaks show`, or use a key that the bank's policy allows. If it names a file of the ledger, restore that file, and run `concordat breaks verify`.",

@@ -14,7 +14,7 @@ import { rangeOf } from '../../data/schema/key-range.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { counted } from '../../report/text/numbers.js';
-import { sleep, startTimer, wallTime } from '../../system/time.js';
+import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { type BankError, bankError } from '../service/bank-error.js';
 import type { Feed, FeedChange, FeedStatus } from './feed.js';
 
@@ -29,6 +29,14 @@ const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 60_000;
 /** The time after which a whole read is taken to hang. */
 const MAX_READ_MS = 3_600_000;
+/** The age at which a watermark is reported although no run waits for it, and the time between two looks at it. */
+const MAX_WATERMARK_AGE_MS = 60_000;
+const WATCH_INTERVAL_MS = 10_000;
+/**
+ * The pause before an early check, as a multiple of the last whole read's duration. A Byzantine bank can cause a new
+ * break in every epoch, but can thus keep the source busy for only a tenth of the time.
+ */
+const PAUSE_PER_READ = 9;
 
 interface TimedChange extends RecordChange {
   readonly at: number;
@@ -59,8 +67,8 @@ export interface FedTableOptions {
 
 /**
  * Buffers the changes of a feed, and applies them up to the cut-off of each run. It reads the whole source at
- * first, and then at intervals to check the feed. Such a read runs in the background and outlasts runs, because it
- * may take longer than an epoch.
+ * first, and then at intervals and after new breaks to check the feed. Such a read runs in the background and
+ * outlasts runs, because it may take longer than an epoch.
  */
 export class FedTable {
   /** The table as of the last cut-off, or null until the source has been read. */
@@ -75,18 +83,28 @@ export class FedTable {
   /** The watermark that a run has waited for too long. */
   #overdue: number | null = null;
   #hasFailed = false;
+  #isBypassed = false;
+  /** Whether the watermark was found to be too old, and has not caught up since. */
+  #isStale = false;
+  /** Whether the last run got exactly the records of a whole read for which it had waited. */
+  #isVoteFromSource = false;
+  /** Whether an early check was requested since the last whole read began. */
+  #isCheckRequested = false;
+  /** The end of the last whole read on the monotonic clock, and its duration. */
+  #lastRead = { endedAt: 0, durationMs: 0 };
   #drifts = 0;
   #cancelCheck = (): void => {};
   /** Emits `change` whenever something may have happened that a read waits for. */
   readonly #events = new EventEmitter();
   readonly #closing = new AbortController();
-  readonly #following: Promise<void>;
+  readonly #following: Promise<unknown>;
 
   constructor(
     private readonly feed: Feed,
     private readonly options: FedTableOptions,
   ) {
-    this.#following = this.#follow(this.#closing.signal);
+    const { signal } = this.#closing;
+    this.#following = Promise.all([this.#follow(signal), this.#watch(signal)]);
   }
 
   get status(): FeedStatus {
@@ -94,14 +112,17 @@ export class FedTable {
       watermark: this.#watermark,
       pending: this.#pending.length,
       drifts: this.#drifts,
+      isBypassed: this.#isBypassed,
       problem: this.#problem,
     };
   }
 
   get #problem(): string | null {
+    if (this.#isBypassed) return 'its feed cannot begin yet';
     if (this.#hasFailed) return 'its feed has failed';
     if (this.#overdue !== null)
       return `its feed is late: it has not reached ${new Date(this.#overdue).toJSON()}`;
+    if (this.#isStale) return 'its feed is late: it has no watermark from the last minute';
     return this.#doubt && 'its feed has not passed the last check against its source';
   }
 
@@ -117,8 +138,10 @@ export class FedTable {
   ): Promise<{ claims: Claims; isCurrent(): boolean }> {
     const scheduled = run > 1 ? scheduledTimeOf(run) : 0;
     const needed = scheduled || this.#watermarkForRequest(run);
+    let hasReadSource = false;
     for (;;) {
       await this.#awaitWatermark(needed, signal);
+      if (this.#isBypassed) return { claims: await this.options.readWhole(signal), isCurrent: () => true };
       this.rebase(base);
       if (this.#claims && !this.#doubt) break;
       const wholeRead = this.#wholeRead ?? this.#startWholeRead();
@@ -129,14 +152,26 @@ export class FedTable {
         wholeRead.waiting--;
       }
       if (this.#doubt) throw this.#doubt.error;
+      hasReadSource = true;
     }
     const { due, later } = splitAt(this.#pending, scheduled || Number.POSITIVE_INFINITY);
     const claims = changeClaims(this.#claims!, due);
     this.#claims = claims;
     this.#setPending(later);
+    this.#isVoteFromSource = hasReadSource && due.length === 0;
     const isCurrent = (): boolean =>
       this.#claims !== null && !this.#doubt && (scheduled > 0 || this.#pending.length === 0);
     return { claims, isCurrent };
+  }
+
+  /**
+   * Brings the next check forward, because the last vote is in question. The check reads the whole source: a bank may
+   * not know a key that it lacks, and a key that was normalised cannot be looked up. No run waits for it.
+   */
+  requestCheck(): void {
+    if (!this.#claims || this.#isVoteFromSource) return;
+    this.#isCheckRequested = true;
+    if (!this.#wholeRead) this.#scheduleCheck();
   }
 
   /** Moves the table to another base. If that fails, the source is read again. */
@@ -150,14 +185,18 @@ export class FedTable {
   }
 
   /** Stops following the feed. It does not wait for a whole read. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#closing.abort();
     this.#reset();
-    return this.#following;
+    await this.#following;
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const sink = { push: this.#push.bind(this), reset: this.#reset.bind(this) };
+    const sink = {
+      push: this.#push.bind(this),
+      reset: this.#reset.bind(this),
+      bypass: this.#bypass.bind(this),
+    };
     for (let delay = FIRST_RETRY_MS; !signal.aborted; delay = Math.min(2 * delay, LAST_RETRY_MS)) {
       let cause: unknown = new Error('it has ended');
       try {
@@ -174,6 +213,24 @@ export class FedTable {
       this.#report({ code: 'FEED_FAILED' }, `the feed has failed: ${reason}`, { cause });
       await sleep(delay, signal);
     }
+  }
+
+  /** Reports a feed that dies or falls behind between runs, while the operator still has time to act. */
+  async #watch(signal: AbortSignal): Promise<void> {
+    await sleep(MAX_WATERMARK_AGE_MS, signal);
+    while (!signal.aborted) {
+      const needed = wallTime() - MAX_WATERMARK_AGE_MS;
+      const isReported = this.#isStale || this.#hasFailed || this.#isBypassed || this.#overdue !== null;
+      this.#isStale = !this.#hasReached(needed);
+      if (this.#isStale && !isReported) this.#reportLate(needed);
+      await sleep(WATCH_INTERVAL_MS, signal);
+    }
+  }
+
+  #bypass(): void {
+    this.#isBypassed = true;
+    this.#watermark = null;
+    this.#reset();
   }
 
   #push(changes: Iterable<FeedChange>, watermark: number): void {
@@ -195,6 +252,8 @@ export class FedTable {
     // A watermark in the future would let a feed that dies look quiet until then.
     this.#watermark = Math.max(this.#watermark ?? 0, Math.min(watermark, wallTime()));
     this.#hasFailed = false;
+    this.#isBypassed = false;
+    this.#isStale &&= !this.#hasReached(wallTime() - MAX_WATERMARK_AGE_MS);
     if (this.#overdue !== null && this.#watermark >= this.#overdue) this.#overdue = null;
     this.#events.emit('change');
   }
@@ -228,34 +287,51 @@ export class FedTable {
     return this.#watermark !== null && this.#watermark >= time;
   }
 
-  /** Waits until the watermark has reached a time, and reports the feed if that takes too long. */
+  /** Waits until the watermark has reached a time or the feed is bypassed, and reports the feed if that takes too long. */
   async #awaitWatermark(time: number, signal: AbortSignal): Promise<void> {
     if (this.#hasReached(time)) return;
     const cancel = startTimer(this.options.lateAfterMs, () => {
       this.#overdue = time;
-      const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
-      const needed = new Date(time).toJSON();
-      const reason = `the feed is late: the run needs the watermark ${needed}, and it has ${watermark ?? 'none'}`;
-      this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
+      this.#reportLate(time);
     });
     try {
       this.feed.requestWatermark?.();
-      while (!this.#hasReached(time)) await this.#change(signal);
+      while (!this.#hasReached(time) && !this.#isBypassed) await this.#change(signal);
     } finally {
       cancel();
     }
   }
 
+  #reportLate(time: number): void {
+    const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
+    const needed = new Date(time).toJSON();
+    const reason = `the feed is late: it should have the watermark ${needed}, and it has ${watermark ?? 'none'}`;
+    this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
+  }
+
+  #scheduleCheck(): void {
+    const { checkEveryMs } = this.options;
+    const { endedAt, durationMs } = this.#lastRead;
+    const pause = this.#isCheckRequested ? Math.min(checkEveryMs, PAUSE_PER_READ * durationMs) : checkEveryMs;
+    this.#cancelCheck();
+    this.#cancelCheck = startTimer(Math.max(0, endedAt + pause - monotonicTime()), () =>
+      this.#startWholeRead(),
+    );
+  }
+
   #startWholeRead(): WholeRead {
+    const startedAt = monotonicTime();
+    this.#isCheckRequested = false;
     const read: WholeRead = { controller: new AbortController(), changes: [...this.#pending], waiting: 0 };
     const end = (doubt: { readonly error: unknown } | null): void => {
       if (this.#wholeRead !== read) return;
-      this.#cancelCheck();
       if (doubt) read.controller.abort();
       this.#wholeRead = null;
       this.#doubt = doubt;
       this.#setPending(this.#pending);
-      this.#cancelCheck = startTimer(this.options.checkEveryMs, () => this.#startWholeRead());
+      const endedAt = monotonicTime();
+      this.#lastRead = { endedAt, durationMs: endedAt - startedAt };
+      this.#scheduleCheck();
       // A run that waits throws the error, and its caller reports it.
       if (doubt && read.waiting === 0) this.options.report(doubt.error);
       this.#events.emit('change');

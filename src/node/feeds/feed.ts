@@ -29,6 +29,8 @@ export interface FeedSink {
   push(changes: Iterable<FeedChange>, watermark: number): void;
   /** Says that the source changed in a way that the feed cannot state, so that it must be read again. */
   reset(): void;
+  /** Says that the source is sound, but the feed cannot begin yet. Until the next `push`, each run reads the source. */
+  bypass(): void;
 }
 
 /** A source of changes. */
@@ -53,6 +55,8 @@ export interface FeedStatus {
   readonly pending: number;
   /** The number of whole reads that have found the feed to differ from its source. */
   readonly drifts: number;
+  /** Whether the bank votes from whole reads, because the feed cannot begin yet. */
+  readonly isBypassed: boolean;
   /** The reason why the feed may not vote now, or null. */
   readonly problem: string | null;
 }

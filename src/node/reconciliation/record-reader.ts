@@ -3,11 +3,13 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import { rebase } from '../../data/base/claims.js';
+import type { Break } from '../../data/outcome/outcome.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { wallTime } from '../../system/time.js';
 import { loadDataset, type ScratchOptions } from '../datasets/read-dataset.js';
+import { BreakTracker } from '../feeds/break-tracker.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
 import type { Feed, FeedStatus } from '../feeds/feed.js';
@@ -35,6 +37,7 @@ interface ReaderDependencies {
 export class RecordReader {
   readonly #scratch: ScratchOptions;
   readonly #exports: ExportReader;
+  readonly #breaks: BreakTracker;
   #fed: FedTable | null = null;
   #controller: AbortController | null = null;
   /** The reads of `data.source`. They cannot be aborted, and each builds on the last. */
@@ -49,6 +52,7 @@ export class RecordReader {
     private readonly dependencies: ReaderDependencies,
   ) {
     this.#scratch = { folder: dependencies.config.directory, memoryBytes: SCRATCH_MEMORY_BYTES };
+    this.#breaks = new BreakTracker(dependencies.config.bank);
     this.#exports = new ExportReader(manifest, this.#scratch);
   }
 
@@ -111,6 +115,11 @@ export class RecordReader {
     this.#base = base;
     this.#exports.rebase(base);
     this.#fed?.rebase(base);
+  }
+
+  /** Takes the breaks of a sealed epoch. A new one may be the fault of the feed, which is then checked. */
+  onBreaks(breaks: readonly Break[]): void {
+    if (this.#fed && this.#breaks.advance(breaks)) this.#fed.requestCheck();
   }
 
   /** Takes over the last export from the closed reader of an earlier manifest. */

@@ -209,7 +209,9 @@ export class Session {
   get notReadyReason(): string | null {
     const stall = this.barrier.stall(now());
     const delay = stall ? this.#describe(stall) : this.#retryProblem;
-    const reasons = [this.reader.feed?.problem ?? this.#ownProblem, delay];
+    const { feed } = this.reader;
+    const feedProblem = feed?.isBypassed ? null : feed?.problem;
+    const reasons = [feedProblem ?? this.#ownProblem, delay];
     return reasons.filter((reason) => reason !== null).join('; ') || null;
   }
 
@@ -725,6 +727,7 @@ export class Session {
     });
     if (state === 'differs') log.alert('error', 'result differs from the seal', { epoch });
     if (begun) this.last = { wasLate: begun.wasLate, isComplete: state === 'complete' };
+    if (sealed.outcome) this.reader.onBreaks(sealed.outcome.breaks);
     this.#advanceTo(epoch + 1, run);
   }
 

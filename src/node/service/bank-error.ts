@@ -19,7 +19,7 @@ export type BankError =
   | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
   /** A partition's export has changed since the cut (ISO 8601), or the cut is in the future by this bank's clock. */
   | { readonly code: 'EXPORT_NOT_AT_CUT'; readonly cut: string }
-  /** A run has waited too long for the feed. Both times are in ISO 8601; `watermark` is null if there is none yet. */
+  /** The feed is a minute behind, or holds up a run. Both times are in ISO 8601; `watermark` is null if there is none yet. */
   | { readonly code: 'FEED_LATE'; readonly needed: string; readonly watermark: string | null }
   /** The feed has broken off, or could not be checked. The error's `cause` may have the details. */
   | { readonly code: 'FEED_FAILED' }

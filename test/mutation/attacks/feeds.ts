@@ -16,6 +16,9 @@ import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { Feed } from '../../../src/node/feeds/feed.js';
 import { Receiver } from '../../../src/node/feeds/postgres/postgres-feed.js';
 import { ProgramFeed } from '../../../src/node/feeds/program-feed.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { Cluster } from '../../../src/testing/cluster.js';
+import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { datasetOf, definition, schema, type Table, tableOf } from '../../node/feeds/tables.js';
 
 const HOUR_MS = 3_600_000;
@@ -64,6 +67,7 @@ function watermarkOf(sentAt: number, committedAt: number): number | null {
       watermark = time;
     },
     reset() {},
+    bypass() {},
   });
   const logData = Buffer.from('w');
   receiver.receive(logData);
@@ -71,7 +75,66 @@ function watermarkOf(sentAt: number, committedAt: number): number | null {
   return watermark;
 }
 
+/**
+ * Runs four nodes on simulated computers, whose sources change after the first epoch without a word from the feeds.
+ * Bank d has no feed, and always differs in key 9.
+ */
+async function loseChange(fed: readonly string[], changed: Table): Promise<void> {
+  let source: Table = { 1: 'old', 2: 'old' };
+  let reads = 0;
+  const drifted: string[] = [];
+  const cluster = new Cluster({
+    ...(await loadCryptography())(),
+    banks: [...'abcd'],
+    terms: { schema, parameters: { delta: 200, statistics: 'none' } },
+    random: new Random(1),
+    startTime: Date.UTC(2026, 0, 1),
+    configOf: () => ({ epochs: { gatherMs: 5000 } }),
+    records(bank) {
+      if (fed.includes(bank)) reads++;
+      return datasetOf({ ...source, 9: bank === 'd' ? 'wrong' : 'right' });
+    },
+    onLog(bank, _level, _event, { code }) {
+      if (code === 'FEED_DRIFTED') drifted.push(bank);
+    },
+  });
+  const nodes = [...cluster.nodes.values()];
+  const passSeconds = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second++) {
+      for (const { name, handle, computer } of nodes)
+        if (fed.includes(name)) handle!.apply([], new Date(computer.wallTime));
+      await cluster.scheduler.advance(1000);
+    }
+  };
+  const seal = async (epoch: number): Promise<void> => {
+    for (const { handle } of nodes) await handle!.requestEpoch();
+    await passSeconds(8);
+    for (const { handle } of nodes) assert.equal(handle!.status().epoch, epoch + 1, 'an epoch is not sealed');
+  };
+  try {
+    for (const node of nodes) await node.start();
+    await passSeconds(1);
+    await seal(0);
+    await seal(1);
+    assert.equal(reads, fed.length, 'an old break causes a read');
+    source = changed;
+    await seal(2);
+    assert.deepEqual(drifted.sort(), fed, 'a lost change stays unnoticed after its break');
+    await seal(3);
+    const { value: result } = await nodes[0]!.handle!.results({ after: 2 }).next();
+    assert.ok(result?.state === 'complete', 'the bank has no result');
+    const table: Record<string, unknown> = {};
+    for await (const { k, v } of result.rows) table[String(k)] = v;
+    assert.deepEqual(table, { ...changed, 9: 'right' }, 'a stale record is sealed again');
+  } finally {
+    await cluster.close();
+  }
+}
+
 export const ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
+  'most feeds lose an update': () => loseChange(['a', 'b', 'c'], { 1: 'new', 2: 'old' }),
+  'most feeds lose an insertion': () => loseChange(['a', 'b', 'c'], { 1: 'old', 2: 'old', 3: 'new' }),
+  'one feed loses a removal': () => loseChange(['a'], { 1: 'old' }),
   async 'a feed stops before the run'() {
     const run = thisHour() - HOUR_MS;
     assert.equal(await voteAfter(run - 2, run - 1, run), null, 'a dead feed votes');

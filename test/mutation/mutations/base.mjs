@@ -213,6 +213,17 @@ export const base = [
     alarm: /^a dead feed votes/,
   },
   {
+    name: 'feed-unchecked-after-break',
+    fault: 'does not check its feed after a new break',
+    guarantee: 'freshness: stale feeds keep outvoting a correct bank',
+    edits: [
+      { file: 'node/reconciliation/record-reader.ts', find: 'this.#fed.requestCheck();', replace: 'return;' },
+    ],
+    campaign: 'feeds',
+    attack: 'most feeds lose an update',
+    alarm: /^a lost change stays unnoticed/,
+  },
+  {
     name: 'watermark-in-future',
     fault: 'believes a watermark that lies in the future',
     guarantee: 'freshness: a dead feed looks like a quiet one',

@@ -8,7 +8,7 @@ import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { datasetOf, schema, sealed, type Table, tableOf } from './tables.js';
 
 const NOON = Date.UTC(2030, 0, 1, 12);
-const CHECK_MS = 600_000;
+const CHECK_MS = 50_000;
 beforeEach(() => void vi.useFakeTimers({ now: NOON + 30_000 }));
 afterEach(() => void vi.useRealTimers());
 
@@ -82,6 +82,48 @@ it('a dead feed is reported and gives no records, even after a watermark in the 
   bank.apply([]);
   await reading;
   expect(bank.table.status.problem).toBeNull();
+});
+
+it.each<[string, () => number | null]>([
+  ['never begins', () => null],
+  ['falls silent', () => (Date.now() < NOON + 60_000 ? Date.now() : null)],
+  ['repeats its watermark', () => NOON],
+  ['stays two minutes behind', () => Date.now() - 120_000],
+])('a feed that %s is reported once although no run waits, and recovers', async (_, watermarkNow) => {
+  const bank = fed();
+  const runFeed = async (next: () => number | null) => {
+    for (let second = 0; second < 180; second++) {
+      const watermark = next();
+      if (watermark !== null) bank.apply([], watermark);
+      await vi.advanceTimersByTimeAsync(1000);
+    }
+  };
+  await runFeed(watermarkNow);
+  expect(bank.table.status.problem).toMatch(/late/);
+  bank.apply([]);
+  expect(bank.table.status.problem).toBeNull();
+  await runFeed(Date.now);
+  expect(bank.errors).toMatchObject([{ code: 'FEED_LATE' }]);
+});
+
+it('requested checks take a tenth of the time, and a request during a check is not lost', async () => {
+  const starts: number[] = [];
+  const begin = Date.now();
+  const readWhole: FedTableOptions['readWhole'] = async () => {
+    starts.push(Date.now() - begin);
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+    return claimsOf(bank.base, datasetOf(bank.source));
+  };
+  const bank = fed({ readWhole });
+  bank.apply([]);
+  await Promise.all([bank.read(), vi.advanceTimersByTimeAsync(1000)]);
+  await bank.read();
+  while (Date.now() - begin < 11_000) {
+    bank.table.requestCheck();
+    await vi.advanceTimersByTimeAsync(500);
+  }
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(starts).toEqual([0, 10_000, 20_000]);
 });
 
 it('a request just after the turn of a minute accepts a watermark from just before', async () => {

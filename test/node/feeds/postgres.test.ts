@@ -16,7 +16,7 @@ import { type ExportSettings, locateExport } from '../../../src/node/service/dat
 import { openSource } from '../../../src/sources/open.js';
 import { readSource } from '../../../src/sources/source.js';
 import { Folder } from '../../cli/folder.js';
-import { PASSWORD, POSTGRES_BIN, startPostgres } from '../../sources/postgres-server.js';
+import { PASSWORD, POSTGRES_BIN, POSTGRES18_BIN, startPostgres } from '../../sources/postgres-server.js';
 import { EmbeddedWorld } from '../bank/embedded-world.js';
 import { BANKS, founded, KEYS } from '../service/world.js';
 import { schema as accounts, definition, recordsOf, tableOf } from './tables.js';
@@ -42,69 +42,169 @@ interface Setup {
 
 const until = <T>(check: () => T) => vi.waitFor(check, { timeout: 30_000, interval: 20 });
 
-describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, () => {
-  let server: Awaited<ReturnType<typeof startPostgres>>;
-  let folder: Folder;
-  let withoutLogicalLog: unknown;
-  const sql = (text: string) => server.client.query(text);
-  const slots = async () => (await sql('SELECT * FROM pg_replication_slots')).rows;
+let server: Awaited<ReturnType<typeof startPostgres>>;
+let folder: Folder;
+let withoutLogicalLog: unknown;
+const sql = (text: string) => server.client.query(text);
+const slots = async () => (await sql('SELECT * FROM pg_replication_slots')).rows;
 
+/** Gives the enclosing suite a server, and each of its tests an empty schema. */
+function useServer(bin: string): void {
   beforeAll(async () => {
-    server = await startPostgres();
+    server = await startPostgres(bin);
     folder = new Folder();
     withoutLogicalLog = await new PostgresFeed(settingsOf({}), accounts).check().catch((error) => error);
     folder.remove();
     await sql('ALTER SYSTEM SET wal_level = logical');
+    await sql('ALTER SYSTEM SET max_prepared_transactions = 1');
     await server.restart();
   }, 120_000);
   afterAll(() => server.stop());
   beforeEach(async () => {
     folder = new Folder();
-    await sql(`DROP PUBLICATION IF EXISTS "Bank's"; DROP SCHEMA public CASCADE; CREATE SCHEMA public`);
+    await sql(
+      `DROP PUBLICATION IF EXISTS "Bank's", theirs; DROP SCHEMA public CASCADE; CREATE SCHEMA public`,
+    );
   });
   afterEach(() => {
     vi.useRealTimers();
     folder.remove();
   });
+}
 
-  function settingsOf({ source, dialect, data }: Setup): ExportSettings {
-    folder.write('password', PASSWORD);
-    if (dialect) folder.write('a.dialect.json', JSON.stringify(dialect));
-    const description = { from: server.url, table: 't', passwordFile: 'password', ...source };
-    const file = folder.write('a.source.json', JSON.stringify(description));
-    return { bank: 'a', data: { source: file, publication: "Bank's", skipBadRows: false, ...data } };
-  }
+function settingsOf({ source, dialect, data }: Setup): ExportSettings {
+  folder.write('password', PASSWORD);
+  if (dialect) folder.write('a.dialect.json', JSON.stringify(dialect));
+  const description = { from: server.url, table: 't', passwordFile: 'password', ...source };
+  const file = folder.write('a.source.json', JSON.stringify(description));
+  return { bank: 'a', data: { source: file, publication: "Bank's", skipBadRows: false, ...data } };
+}
 
-  /** Keeps a table as a node does, and counts its whole reads. */
-  async function follow(setup: Setup = {}) {
-    const { schema = accounts, checkEveryMs = 3_600_000 } = setup;
-    const settings = settingsOf(setup);
-    const base = memoryBases({ schema, oprf: null }).empty;
-    const readWhole = async () => {
-      const { file, dialect } = locateExport(settings, schema, 0).table;
-      return (await readSource(schema, await openSource(file, { dialect }))).dataset;
-    };
-    const seen = { reads: 0, errors: [] as Error[] };
-    const table = new FedTable(new PostgresFeed(settings, schema), {
-      schema,
-      lateAfterMs: 3_600_000,
-      checkEveryMs,
-      readWhole: async () => {
-        seen.reads++;
-        return claimsOf(base, await readWhole());
-      },
-      report: (error) => seen.errors.push(error as Error),
-    });
-    onTestFinished(() => table.close());
-    const claims = async () => (await table.read(1, base, new AbortController().signal)).claims;
-    const read = async () => tableOf(await claims());
-    const expectSource = async () =>
-      expect(recordsOf(await claims())).toEqual(
-        (await readWhole()).entries.map(({ bytes }) => toHex(bytes)).sort(),
-      );
-    await expectSource();
-    return Object.assign(seen, { table, read, expectSource });
-  }
+/** Keeps a table as a node does, and counts its whole reads. */
+async function follow(setup: Setup = {}) {
+  const { schema = accounts, checkEveryMs = 3_600_000 } = setup;
+  const settings = settingsOf(setup);
+  const base = memoryBases({ schema, oprf: null }).empty;
+  const readWhole = async () => {
+    const { file, dialect } = locateExport(settings, schema, 0).table;
+    return (await readSource(schema, await openSource(file, { dialect }))).dataset;
+  };
+  const seen = { reads: 0, errors: [] as Error[] };
+  const table = new FedTable(new PostgresFeed(settings, schema), {
+    schema,
+    lateAfterMs: 3_600_000,
+    checkEveryMs,
+    readWhole: async () => {
+      seen.reads++;
+      return claimsOf(base, await readWhole());
+    },
+    report: (error) => seen.errors.push(error as Error),
+  });
+  onTestFinished(() => table.close());
+  const claims = async (run = 1) => (await table.read(run, base, new AbortController().signal)).claims;
+  const read = async (run = 1) => tableOf(await claims(run));
+  const expectSource = async () =>
+    expect(recordsOf(await claims())).toEqual(
+      (await readWhole()).entries.map(({ bytes }) => toHex(bytes)).sort(),
+    );
+  await expectSource();
+  return Object.assign(seen, { table, read, expectSource });
+}
+
+const check = () => new PostgresFeed(settingsOf({}), accounts).check();
+const UPDATE = 'UPDATE t SET k = k + 2';
+const STORED = 'ALTER TABLE t ADD g int GENERATED ALWAYS AS (k) STORED';
+const THEIRS = 'CREATE PUBLICATION theirs FOR';
+
+/** Runs the statements that the check prints, after which the table must take writes and the feed must follow them. */
+async function expectWorkingStatements(): Promise<void> {
+  const message = await check().catch((error) => error.message);
+  expect(message).toContain('Run: ');
+  await sql(message.split('Run: ')[1]);
+  await check();
+  const bank = await follow();
+  await sql(`${UPDATE}; DELETE FROM t WHERE k = 3`);
+  await bank.expectSource();
+  expect(bank).toMatchObject({ reads: 1, errors: [] });
+}
+
+/** Expects a refusal without statements, both before and after a setup that does block writes. */
+async function expectNoSetup(setup: string): Promise<void> {
+  const refusal = /blocks every UPDATE(?!.*Run:)/;
+  await expect(check()).rejects.toThrow(refusal);
+  await sql(UPDATE);
+  await sql(setup);
+  await expect(sql(UPDATE)).rejects.toThrow('cannot update table');
+  await expect(check()).rejects.toThrow(refusal);
+}
+
+/** Declares the tests of the setup, whose rules depend on the server's version. */
+function testSetup(): void {
+  it.each([
+    ['a plain table', ACCOUNTS],
+    ['a stored column', `${ACCOUNTS}; ${STORED}`],
+    ['partitions with a stored column', `${PARTITIONED}; ${STORED}`],
+    ['an empty publication', `${PARTITIONED}; ${STORED}; CREATE PUBLICATION "Bank's"`],
+    ['a row filter', `${ACCOUNTS}; ${PUBLISH} WHERE (k > 5)`],
+    ['a list of columns for insertions', `${ACCOUNTS}; ${THEIRS} TABLE t (k) WITH (publish = 'insert')`],
+  ])('prints working statements for %s', async (_, setup) => {
+    await sql(`${setup}; ${FILL}`);
+    await expectWorkingStatements();
+  });
+
+  it.each([
+    ['a list of the needed columns', `${ACCOUNTS}; ALTER TABLE t ADD note text; ${FULL}; ${PUBLISH} (k, v)`],
+    ['a list of all columns', `${ACCOUNTS}; ${FULL}; ${PUBLISH} (k, v)`],
+    ['a missing identity', `${ACCOUNTS.replace('PRIMARY KEY', 'UNIQUE')}; ${PUBLISH}`],
+  ])('repairs a setup that blocks writes by %s', async (_, setup) => {
+    await sql(`${setup}; ${FILL}`);
+    await expect(sql(UPDATE)).rejects.toThrow('cannot update table');
+    await expectWorkingStatements();
+  });
+
+  it.each([
+    ['t', ACCOUNTS],
+    ['low', PARTITIONED],
+  ])('prints no statements if another publication lists columns of %s', async (table, setup) => {
+    await sql(`${setup}; ${FILL}; ${THEIRS} TABLE ${table} (k)`);
+    await expectNoSetup(`ALTER TABLE ${table} REPLICA IDENTITY FULL`);
+  });
+
+  it('refuses a publication that blocks writes to another table', async () => {
+    await sql(`${READY.replace('FOR TABLE t', 'FOR ALL TABLES')}; CREATE TABLE other (k int)`);
+    await expect(sql('DELETE FROM other')).rejects.toThrow('cannot delete');
+    await expect(check()).rejects.toThrow('DELETE of other');
+    await sql('ALTER TABLE other ADD PRIMARY KEY (k)');
+    await check();
+  });
+}
+
+describe.skipIf(!POSTGRES18_BIN)('a feed from PostgreSQL 18', { timeout: 60_000 }, () => {
+  useServer(POSTGRES18_BIN!);
+  testSetup();
+
+  it('repairs a setup that blocks writes by a stored column, and follows that column', async () => {
+    await sql(`${READY}; ALTER TABLE t DROP v, ADD v text GENERATED ALWAYS AS (k::text) STORED`);
+    await expect(sql(UPDATE)).rejects.toThrow('cannot update table');
+    await expectWorkingStatements();
+  });
+
+  it.each([
+    ['a virtual column', STORED.replace('STORED', 'VIRTUAL')],
+    ['a stored column that a publication of all tables omits', `${STORED}; ${THEIRS} ALL TABLES`],
+    [
+      'a stored column that a publication of the schema omits',
+      `${STORED}; ${THEIRS} TABLES IN SCHEMA public`,
+    ],
+  ])('prints no statements for %s', async (_, setup) => {
+    await sql(`${ACCOUNTS}; ${FILL}; ${setup}`);
+    await expectNoSetup(`${FULL}; ${PUBLISH} WITH (publish_generated_columns = stored)`);
+  });
+});
+
+describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, () => {
+  useServer(POSTGRES_BIN!);
+  testSetup();
 
   it('gives a request everything that was committed before it, without reading the table again', async () => {
     await sql(`${READY}; CREATE TABLE other (LIKE t); ALTER PUBLICATION "Bank's" ADD TABLE other`);
@@ -130,7 +230,10 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
       watermark = time;
     };
     const stop = new AbortController();
-    const following = new PostgresFeed(settingsOf({}), accounts).follow({ push, reset() {} }, stop.signal);
+    const following = new PostgresFeed(settingsOf({}), accounts).follow(
+      { push, reset() {}, bypass() {} },
+      stop.signal,
+    );
     await until(() => expect(watermark).toBeGreaterThan(0));
     const slow = await server.connect();
     await slow.query("BEGIN; INSERT INTO t VALUES (3, 'begun first')");
@@ -287,10 +390,95 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     expect(await bank.read()).toEqual({ 1: 'a', 2: 'b' });
   });
 
+  const RENAME = "ALTER TYPE letter RENAME VALUE 'a' TO 'z'";
+  it.each([
+    ['letter', 'a', 'z', RENAME],
+    ['initial', 'a', 'z', RENAME],
+    ['initial[]', '{a}', '{z}', RENAME],
+    ['pair', '(a,1)', '(z,1)', RENAME],
+    ['span_multirange', '{[a,b)}', '{[z,b)}', RENAME],
+    ['pair', '(a,1)', '(a,1,)', 'ALTER TYPE pair ADD ATTRIBUTE extra int'],
+    ['pair', '(a,1)', '(a)', 'ALTER TYPE pair DROP ATTRIBUTE n'],
+    ['letter', 'b', 'a', `${RENAME}; UPDATE t SET v = 'z'; ALTER TYPE letter RENAME VALUE 'z' TO 'a'`],
+  ])('follows a change of the type %s that turns %s into %s', async (type, before, after, change) => {
+    await sql(`CREATE TYPE letter AS ENUM ('a', 'b'); CREATE DOMAIN initial AS letter;
+      CREATE TYPE pair AS (i initial, n int); CREATE TYPE span AS RANGE (subtype = letter);
+      ${ACCOUNTS.replace('text', type)}; ${FULL}; ${PUBLISH}; INSERT INTO t VALUES (1, '${before}')`);
+    const bank = await follow();
+    await sql(change);
+    expect(await bank.read()).toEqual({ 1: after });
+    expect(bank).toMatchObject({ reads: 2, errors: [] });
+  });
+
+  /** Connects to a new database of the same server. */
+  async function otherDatabase() {
+    await sql('CREATE DATABASE other');
+    const other = await server.connect('other');
+    onTestFinished(async () => {
+      await other.end();
+      await sql('DROP DATABASE other WITH (FORCE)');
+    });
+    return other;
+  }
+
+  it.each([
+    ['t', READY],
+    ['low', READY_PARTITIONED],
+  ])('gives no watermark once %s is a logical replica', async (table, setup) => {
+    await sql(setup);
+    const publisher = await otherDatabase();
+    await publisher.query(`CREATE TABLE ${table} (k int PRIMARY KEY, v text); ${THEIRS} ALL TABLES`);
+    const bank = await follow();
+    await sql(`CREATE SUBSCRIPTION replica
+      CONNECTION $$host=127.0.0.1 port=${server.port} dbname=other user=bank password='${PASSWORD}'$$
+      PUBLICATION theirs WITH (enabled = false, create_slot = false, slot_name = NONE, copy_data = false)`);
+    onTestFinished(async () => void (await sql('DROP SUBSCRIPTION replica')));
+    await until(() => expect(bank.errors[0]?.message).toMatch(/logical replica/));
+    expect(bank.table.status.watermark).toBeNull();
+    await expect(check()).rejects.toThrow('follow the publisher');
+  });
+
+  it('does not date a replayed transaction before a watermark that it has given', async () => {
+    await sql(`${READY}; SELECT pg_replication_origin_create('tool')`);
+    const bank = await follow();
+    const cutOff = Math.floor(bank.table.status.watermark! / 60_000) * 60_000;
+    const tool = await server.connect();
+    await tool.query(`SELECT pg_replication_origin_session_setup('tool');
+      SELECT pg_replication_origin_xact_setup('0/1', '2020-01-01'); DELETE FROM t WHERE k = 1`);
+    await tool.end();
+    await until(() => expect(bank.table.status.pending).toBe(1));
+    expect(await bank.read(cutOff)).toEqual({ 1: 'a', 2: 'b' });
+    expect(await bank.read()).toEqual({ 2: 'b' });
+  });
+
+  it.each([
+    ['an open transaction in another database', 'template1', '', 'ROLLBACK'],
+    ['an open transaction in its own database', 'postgres', '', 'ROLLBACK'],
+    ['a prepared transaction', 'template1', "PREPARE TRANSACTION 'p'", "ROLLBACK PREPARED 'p'"],
+  ])('votes from whole reads while %s keeps it from restarting', async (_, database, prepare, end) => {
+    await sql(READY);
+    const bank = await follow();
+    const other = await server.connect(database);
+    onTestFinished(() => other.end());
+    await other.query(`BEGIN; SELECT pg_current_xact_id(); ${prepare}`);
+    await sql("TRUNCATE t; INSERT INTO t VALUES (3, 'c')");
+    expect(await bank.read()).toEqual({ 3: 'c' });
+    await sql("UPDATE t SET v = 'd'");
+    expect(await bank.read()).toEqual({ 3: 'd' });
+    expect(bank.table.status).toMatchObject({ isBypassed: true, problem: 'its feed cannot begin yet' });
+    await sql("UPDATE t SET v = 'e'");
+    await other.query(end);
+    await until(() => expect(bank.table.status.problem).toBeNull());
+    expect(await bank.read()).toEqual({ 3: 'e' });
+    await sql(UPDATE);
+    expect(await bank.read()).toEqual({ 5: 'e' });
+    expect(bank).toMatchObject({ reads: 4, errors: [] });
+  });
+
   it('a change that neither the stream nor the catalog shows is found by the periodic read', async () => {
-    await sql(`CREATE TYPE letter AS ENUM ('a', 'b'); ${READY.replace('v text', 'v letter')}`);
+    await sql(`CREATE TABLE a (); CREATE TABLE b (); ${READY.replace('v text', 'v regclass')}`);
     const bank = await follow({ checkEveryMs: 50 });
-    await sql("ALTER TYPE letter RENAME VALUE 'a' TO 'z'");
+    await sql('ALTER TABLE a RENAME TO z');
     await until(() => expect(bank.errors).toMatchObject([{ code: 'FEED_DRIFTED' }]));
     expect(await bank.read()).toEqual({ 1: 'z', 2: 'b' });
   });
@@ -355,9 +543,9 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     onTestFinished(() => open.end());
     await open.query("BEGIN; INSERT INTO t VALUES (3, 'c')");
     const feed = new PostgresFeed(settingsOf({ source: { timeoutSeconds: 4 } }), accounts);
-    await expect(feed.follow({ push() {}, reset() {} }, new AbortController().signal)).rejects.toThrow(
-      /older transactions/,
-    );
+    await expect(
+      feed.follow({ push() {}, reset() {}, bypass() {} }, new AbortController().signal),
+    ).rejects.toThrow(/older transactions/);
     await until(async () => expect(await slots()).toEqual([]));
   });
 
@@ -378,7 +566,7 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     expect(result).toMatchObject({ rows: [{ k: 1n, v: 'new' }] });
     expect(await slots()).toHaveLength(3);
     expect(world.bank('d').status().problems).toEqual([expect.stringContaining('its feed has failed')]);
-    const reason = expect.stringContaining('the publication "missing" does not exist');
+    const reason = expect.stringContaining('the publication missing does not exist');
     expect(world.lines).toContainEqual(expect.objectContaining({ bank: 'd', msg: 'feed problem', reason }));
   }, 120_000);
 
@@ -397,13 +585,13 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     GRANT USAGE ON SCHEMA public TO reader; GRANT SELECT ON t TO reader`;
   it.each<[string, string, Setup?]>([
     ['does not exist', `${ACCOUNTS}; ${FULL}`],
-    ['ALTER TABLE t REPLICA IDENTITY FULL', `${ACCOUNTS}; ${PUBLISH}`],
-    ['ALTER TABLE low REPLICA IDENTITY FULL', `${PARTITIONED}; ${VIA_ROOT}`],
+    ['ALTER TABLE public.t REPLICA IDENTITY FULL', `${ACCOUNTS}; ${PUBLISH}`],
+    ['ALTER TABLE public.low REPLICA IDENTITY FULL', `${PARTITIONED}; ${VIA_ROOT}`],
     ['publish_via_partition_root', `${PARTITIONED}; ALTER TABLE low REPLICA IDENTITY FULL; ${PUBLISH}`],
     ['low is unlogged', `${PARTITIONED.replace('TABLE low', 'UNLOGGED TABLE low')}; ${VIA_ROOT}`],
     ['must publish insert', `${ACCOUNTS}; ${FULL}; ${PUBLISH} WITH (publish = 'insert, update, delete')`],
     ['has a row filter', `${ACCOUNTS}; ${FULL}; ${PUBLISH} WHERE (k > 0)`],
-    ['"v" is not in the publication', `${ACCOUNTS}; ${FULL}; ${PUBLISH} (k)`],
+    ['has a column list', `${ACCOUNTS}; ${FULL}; ${PUBLISH} (k)`],
     ['"v" is generated', `${READY}; ALTER TABLE t DROP v, ADD v int GENERATED ALWAYS AS (k) STORED`],
     ['"v" is money', `${READY}; ALTER TABLE t DROP v, ADD v money`],
     ['inherit from', `${READY}; CREATE TABLE heir () INHERITS (t)`],
@@ -428,7 +616,9 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     const source = { from: server.url.replace('bank@', 'reader@') };
     const feed = new PostgresFeed(settingsOf({ source }), accounts);
     await expect(feed.check()).rejects.toThrow(/replication role|WAL sender/);
-    await sql('ALTER ROLE reader REPLICATION');
+    await sql(`DROP PUBLICATION "Bank's"`);
+    await sql(await feed.check().catch((error) => error.message.split('Run: ')[1]));
+    await feed.check();
     await (await follow({ source })).table.close();
     await sql('ALTER TABLE t ENABLE ROW LEVEL SECURITY');
     await expect(feed.check()).rejects.toThrow(/would bypass it/);

@@ -6,7 +6,7 @@
  *
  * A watermark is a logical message that the feed commits on a second connection. When the message comes back in the
  * stream, so has every transaction that committed before it. Before each one the feed reads the catalog, because the
- * stream says nothing when a table is rewritten or when a partition is attached, detached or truncated.
+ * stream says nothing when a table is rewritten, a type is altered, or a partition is attached, detached or truncated.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -21,19 +21,16 @@ import { importOptional, sourceError } from '../../../sources/source-error.js';
 import type { ExportSettings } from '../../service/data-source.js';
 import { rulesOf } from '../export-changes.js';
 import type { Feed, FeedSink } from '../feed.js';
-import {
-  type FeedTarget,
-  inspectTable,
-  locateTarget,
-  type PublishedTable,
-  readCatalog,
-} from './published-table.js';
+import { findTableWithoutIdentity, readCatalog } from './catalog.js';
+import { type FeedTarget, inspectTable, locateTarget, type PublishedTable } from './published-table.js';
 import { Transaction } from './transaction.js';
 
 /** The time between two watermarks that nobody has asked for. */
 const WATERMARK_INTERVAL_MS = 1000;
 /** The default of the source's `timeoutSeconds`, after which each side takes a silent link for dead. */
 const TIMEOUT_SECONDS = 60;
+/** The time between two checks whether a new slot waits for a transaction. */
+const BLOCKED_POLL_MS = 500;
 /** The SQLSTATE `lock_not_available`. */
 const LOCK_TIMEOUT = '55P03';
 
@@ -63,7 +60,12 @@ export class PostgresFeed implements Feed {
    * @throws `SourceError`, or the errors of a header that does not fit the schema
    */
   check(): Promise<void> {
-    return this.#connected(new AbortController().signal, async () => {});
+    return this.#connected(new AbortController().signal, async ({ control, target }) => {
+      const table = await findTableWithoutIdentity(control, target.publication);
+      if (table === null) return;
+      const reason = `the publication blocks every UPDATE and DELETE of ${table}, which has no replica identity: publish only the feed's table`;
+      sourceError('SOURCE_INVALID', target.name, reason);
+    });
   }
 
   /** Opens both connections, inspects the table, and closes them when `use` has ended or the signal aborts. */
@@ -85,6 +87,8 @@ export class PostgresFeed implements Feed {
       await control.client.connect();
       // A watermark must reach the log at once, and need not wait for a standby.
       await control.client.query(`SET synchronous_commit = local; SET statement_timeout = ${timeoutMs}`);
+      // The planner overestimates the query of the catalog, and might compile it for every watermark.
+      await control.client.query('SET jit = off');
       const table = await inspectTable(control.client, target, this.schema);
       ending.signal.throwIfAborted();
       await stream.client.connect();
@@ -114,7 +118,7 @@ export class PostgresFeed implements Feed {
   async #stream(link: Link, sink: FeedSink): Promise<void> {
     const { control, stream, target, table, signal } = link;
     const slot = `concordat_${randomBytes(8).toString('hex')}`;
-    await createSlot(link, slot);
+    await createSlot(link, slot, sink);
     signal.throwIfAborted();
     // A whole read that began before the slot existed may have missed changes.
     sink.reset();
@@ -160,9 +164,17 @@ interface Link {
   fail(error: unknown): void;
 }
 
-async function createSlot({ stream, target }: Link, slot: string): Promise<void> {
+/** Creates a slot. That waits for every open transaction that has written anything, in any database of the server. */
+async function createSlot({ control, stream, target }: Link, slot: string, sink: FeedSink): Promise<void> {
+  const [{ pid }] = (await stream.query('SELECT pg_backend_pid() AS pid')).rows;
+  const creation = stream.query(
+    `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput (SNAPSHOT 'nothing')`,
+  );
   try {
-    await stream.query(`CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput (SNAPSHOT 'nothing')`);
+    while (!(await Promise.race([creation, sleep(BLOCKED_POLL_MS)]))) {
+      const blockers = await control.query('SELECT unnest(pg_blocking_pids($1))', [pid]);
+      if (blockers.rows.length > 0) sink.bypass();
+    }
   } catch (error) {
     if ((error as { code?: string }).code !== LOCK_TIMEOUT) throw error;
     sourceError('SOURCE_UNREADABLE', target.name, 'a feed cannot start until older transactions have ended');
@@ -248,7 +260,8 @@ export class Receiver {
   }
 
   #commit(time: number): void {
-    const changes = this.#transaction.changes(Math.ceil(time));
+    // A transaction that a replication tool replays has the time of its origin, which a watermark may have passed.
+    const changes = this.#transaction.changes(Math.max(Math.ceil(time), this.#watermark + 1));
     // The watermark must hold by both clocks: the server's dates the changes, and the node's dates a request.
     if (this.#sentAt !== null) this.#watermark = Math.min(this.#sentAt, Math.floor(time));
     this.#transaction = new Transaction(this.schema, this.link.table);

@@ -8,12 +8,14 @@ import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { Dialect } from '../../../sources/dialects/dialect.js';
 import { isUrl, locate } from '../../../sources/locate.js';
-import { quotedName, selectAll } from '../../../sources/options.js';
+import { selectAll } from '../../../sources/options.js';
 import { columnTypes } from '../../../sources/readers/postgres/connection.js';
 import type { SourceOptions } from '../../../sources/source.js';
 import { sourceError } from '../../../sources/source-error.js';
 import { TableLoader } from '../../../sources/table/table-loader.js';
 import { type ExportSettings, locateExport } from '../../service/data-source.js';
+import { type Catalog, readCatalog } from './catalog.js';
+import { setupProblem } from './setup.js';
 
 /** The table that `node.json` names, with the rules for reading it. */
 export interface FeedTarget {
@@ -41,64 +43,9 @@ export function locateTarget(settings: ExportSettings, schema: Schema): FeedTarg
   return { name, address, publication: publication!, table, options: { ...options, dialect } };
 }
 
-/** The catalog's entries on a table and its publication. */
-interface Catalog {
-  readonly oid: number;
-  readonly kind: string;
-  readonly hasRowSecurity: boolean;
-  readonly hasHeirs: boolean;
-  readonly columns: readonly { name: string; isGenerated: boolean }[];
-  /** The columns of each unique index over all rows, with null for an expression. */
-  readonly uniqueKeys: readonly (readonly (string | null)[])[] | null;
-  /** The table and its partitions. */
-  readonly parts: readonly { name: string; identity: string; isLogged: boolean }[];
-  readonly publication: { hasAllActions: boolean } | null;
-  readonly entry: { columns: string[]; hasRowFilter: boolean } | null;
-}
-
-/**
- * The `file` of a part changes when the table is rewritten or truncated, the `version` of a publication when its
- * options are set, and its `member` when the table is added again. They are only compared.
- */
-const CATALOG = `
-  SELECT json_build_object(
-    'oid', c.oid::int8,
-    'kind', c.relkind,
-    'hasRowSecurity', row_security_active(c.oid),
-    'hasHeirs', c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid),
-    'columns', (
-      SELECT json_agg(json_build_object(
-        'name', attname, 'isGenerated', attgenerated <> '', 'number', attnum, 'type', atttypid) ORDER BY attnum)
-      FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
-    'uniqueKeys', (
-      SELECT json_agg(ARRAY(
-        SELECT (SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = indkey[i])
-        FROM generate_series(0, indnkeyatts - 1) i) ORDER BY indexrelid)
-      FROM pg_index WHERE indrelid = c.oid AND indisunique AND indisvalid AND indpred IS NULL),
-    'parts', (
-      SELECT json_agg(json_build_object(
-        'name', p.oid::regclass, 'identity', p.relreplident, 'file', p.relfilenode,
-        'isLogged', p.relpersistence = 'p' AND p.relkind <> 'f') ORDER BY p.oid)
-      FROM pg_class p WHERE p.oid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid))),
-    'publication', (
-      SELECT json_build_object(
-        'hasAllActions', pubinsert AND pubupdate AND pubdelete AND pubtruncate, 'version', p.xmin,
-        'member', (SELECT oid FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = c.oid))
-      FROM pg_publication p WHERE pubname = $2),
-    'entry', (
-      SELECT json_build_object('columns', attnames, 'hasRowFilter', rowfilter IS NOT NULL)
-      FROM pg_publication_tables WHERE pubname = $2 AND schemaname = n.nspname AND tablename = c.relname)
-  ) AS catalog
-  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = $1::regclass`;
-
 const SERVER = `
   SELECT current_setting('server_version_num')::int >= 150000 AS recent,
     current_setting('wal_level') = 'logical' AS logical, pg_is_in_recovery() AS standby`;
-
-/** Returns a text that differs after a change of the table's columns, storage, partitions or publication. */
-export async function readCatalog(client: Client, { table, publication }: FeedTarget): Promise<string> {
-  return (await client.query(CATALOG, [quotedName(table), publication])).rows[0].catalog;
-}
 
 /** A table whose changes logical replication reports in full. */
 export interface PublishedTable {
@@ -134,7 +81,7 @@ export async function inspectTable(
   if (server.standby === 'true') refuse('a feed needs the primary server, to which it writes watermarks');
   const text = await readCatalog(client, target);
   const catalog: Catalog = JSON.parse(text);
-  refuse(tableProblem(catalog) ?? publicationProblem(catalog, target.publication));
+  refuse(tableProblem(catalog));
   const { fields: columns } = await client.query(`${selectAll(target.table)} LIMIT 0`);
   const header = { line: 1, cells: columns.map((column) => column.name) };
   const loader = new TableLoader(schema, { name, header, notices: [] }, options.dialect, false);
@@ -142,35 +89,26 @@ export async function inspectTable(
   const types = columnTypes(name, columns, options, wanted);
   for (const column of wanted) refuse(columnProblem(catalog, header.cells[column]!));
   refuse(dependenceProblem(catalog, schema, loader, options.dialect));
+  // This comes last, so that nobody is told to alter a table that would be refused afterwards.
+  refuse(setupProblem(catalog));
   const parse = (cells: string[]) => loader.peek({ line: 1, cells, ...types });
   return { oid: catalog.oid, catalog: text, columns, wanted, parse };
 }
 
-function tableProblem({ kind, hasRowSecurity, hasHeirs, parts }: Catalog): string | null {
+function tableProblem({ kind, hasRowSecurity, hasHeirs, isSubscribed, parts }: Catalog): string | null {
   if (kind !== 'r' && kind !== 'p') return 'a feed needs a table, not a view';
   if (hasRowSecurity) return 'row-level security applies to this user, and a feed would bypass it';
   if (hasHeirs) return 'other tables inherit from this one, and a feed would miss their rows';
+  // A replica cannot tell up to which time it has its publisher's changes, even while its subscription runs.
+  if (isSubscribed)
+    return 'the table is a logical replica, on which a watermark would not show missing changes: follow the publisher';
   const unlogged = parts.find(({ isLogged }) => !isLogged);
-  if (unlogged) return `${unlogged.name} is unlogged or foreign, so its changes are not published`;
-  // Otherwise an update omits long values that it did not touch, and the old row that `where` is applied to.
-  const partial = parts.find(({ identity }) => identity !== 'f');
-  return partial ? `a feed needs whole rows: ALTER TABLE ${partial.name} REPLICA IDENTITY FULL` : null;
+  return unlogged ? `${unlogged.name} is unlogged or foreign, so its changes are not published` : null;
 }
 
-function publicationProblem({ kind, publication, entry }: Catalog, name: string): string | null {
-  const subject = `the publication ${JSON.stringify(name)}`;
-  if (!publication) return `${subject} does not exist`;
-  if (!publication.hasAllActions) return `${subject} must publish insert, update, delete and truncate`;
-  if (!entry)
-    return `${subject} must include the table${kind === 'p' ? ', with publish_via_partition_root = true' : ''}`;
-  return entry.hasRowFilter ? `${subject} has a row filter, which a whole read ignores: use "where"` : null;
-}
-
-function columnProblem({ columns, entry }: Catalog, name: string): string | null {
-  const subject = `the column ${JSON.stringify(name)}`;
-  if (columns.some((column) => column.name === name && column.isGenerated))
-    return `${subject} is generated, which a feed does not support`;
-  return entry!.columns.includes(name) ? null : `${subject} is not in the publication's column list`;
+function columnProblem({ columns, replicatesGenerated }: Catalog, name: string): string | null {
+  if (replicatesGenerated || !columns.some((column) => column.name === name && column.generated)) return null;
+  return `the column ${JSON.stringify(name)} is generated, which a feed supports only from PostgreSQL 18 on`;
 }
 
 /** Returns why a row's record may depend on other rows, which a feed does not see. */
