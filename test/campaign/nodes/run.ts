@@ -62,6 +62,10 @@ class NodeSimulation {
   readonly #written = new Map<string, Set<number>>();
   /** The version of the table in the banks' databases, if they are fed. */
   #fedVersion = 0;
+  /** The latest time with which a bank has dated its change. A clock that has jumped dates it in the future. */
+  #changedAt = 0;
+  /** The epochs that were scheduled for an earlier time, and so rightly lack that bank's change. */
+  readonly #beforeChange = new Set<number>();
   /** The epoch that all honest members must take part in after the faults, or a later one. */
   #target = Number.POSITIVE_INFINITY;
 
@@ -214,6 +218,7 @@ class NodeSimulation {
       const { handle } = node;
       if (handle?.status().state !== 'open') continue;
       const at = new Date(node.computer.wallTime);
+      if (isChanging) this.#changedAt = Math.max(this.#changedAt, at.getTime());
       const changes = isChanging
         ? [{ at, remove: { k: 2 } }, ...tableOf(1).map((upsert) => ({ at, upsert }))]
         : [];
@@ -263,6 +268,7 @@ class NodeSimulation {
       this.#written.get(bank)!.delete(epoch);
     if (event !== 'epoch sealed') return;
     if (!this.#roots[epoch]) this.#export(epoch + 1);
+    if (Date.parse(fields.scheduled as string) < this.#changedAt) this.#beforeChange.add(epoch);
     this.#roots[epoch] ??= fields.root;
     if (this.#roots[epoch] !== fields.root) this.#violate(`agreement: ${text()}`);
     if (fields.state === 'complete' && (fields.inputs as string[]).includes(bank))
@@ -275,7 +281,7 @@ class NodeSimulation {
     const checker = new ResultChecker();
     const epochs = [...this.#written.get(name)!].sort((a, b) => a - b).slice(prunes ? -2 : 0);
     for (const epoch of epochs) {
-      const fedVersions = epoch > this.#target ? [1] : [0, 1];
+      const fedVersions = epoch > this.#target && !this.#beforeChange.has(epoch) ? [1] : [0, 1];
       const controller = new AbortController();
       this.cluster.scheduler.after(POLL_MS, () => controller.abort());
       try {
