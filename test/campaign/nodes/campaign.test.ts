@@ -7,7 +7,11 @@ it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
 });
 
 it('a node warns of a record that a power failure has torn', async () => {
-  expect(await runSeed(151, 3)).toHaveProperty(['a torn log'], true);
+  // About a quarter of this scenario's timings tear a record, and any change to the node moves them.
+  let isTorn = false;
+  for (let timing = 1; timing <= 30 && !isTorn; timing++)
+    isTorn = (await runSeed(151, timing))!['a torn log']!;
+  expect(isTorn).toBe(true);
 });
 
 it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', async (seed) => {
