@@ -120,6 +120,7 @@ const THEIRS = 'CREATE PUBLICATION theirs FOR';
 async function expectWorkingStatements(): Promise<void> {
   const message = await check().catch((error) => error.message);
   expect(message).toContain('Run: ');
+  expect(message.includes('other subscribers')).toBe(message.includes('ALTER PUBLICATION'));
   await sql(message.split('Run: ')[1]);
   await check();
   const bank = await follow();

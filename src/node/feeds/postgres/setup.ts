@@ -30,7 +30,8 @@ export function setupProblem(catalog: Catalog): string | null {
   // Publishing more actions could block writes to the publication's other tables.
   if (own && !own.hasAllActions)
     return `the publication ${own.name} must publish insert, update, delete and truncate: name a new one`;
-  const steps = [...identitySteps(catalog), ...(own ? repairSteps(catalog, own) : [creationStep(catalog)])];
+  const repairs = own ? [...repairSteps(catalog, own)] : [];
+  const steps = [...identitySteps(catalog), ...(own ? repairs : [creationStep(catalog)])];
   if (steps.length === 0)
     return catalog.isPublished ? null : `the publication ${publicationName} must include the table itself`;
   // An ALTER TABLE that waits for its lock holds up all later queries, so it must give up soon.
@@ -42,7 +43,12 @@ export function setupProblem(catalog: Catalog): string | null {
   ];
   // Hosted servers grant this right in other ways, so its lack alone is left for the server to report.
   if (!role.mayReplicate) statements.push(`ALTER ROLE ${role.name} REPLICATION`);
-  return `${steps.map(({ reason }) => reason).join('; ')}. Run: ${statements.join('; ')};`;
+  // The catalog does not show who subscribes, and a repair may send them columns or rows that were withheld.
+  const caution =
+    repairs.length > 0
+      ? '. If the publication has other subscribers, name a new one instead, because this changes what they receive'
+      : '';
+  return `${steps.map(({ reason }) => reason).join('; ')}${caution}. Run: ${statements.join('; ')};`;
 }
 
 const mustPublishStored = ({ replicatesGenerated, columns }: Catalog): boolean =>
